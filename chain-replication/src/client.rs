@@ -22,9 +22,11 @@ impl<S: StateMachine> Chain<S> {
     /// Spec: ChainReplication!ClientRequest · §2
     pub(crate) fn on_client_request(&mut self, from: Caller, command: &S::Command, out: &mut Effects<Self>) {
         let is_read = S::is_read_only(command);
-        let takes = if is_read { self.answers_reads() } else { self.takes_updates() };
-        let is_known = !matches!(self.replicated().seen(from.client, from.number), Seen::Never);
-        if takes || is_known {
+        let is_responsible = if is_read { self.answers_reads() } else { self.takes_updates() };
+        // A call that the session table already covers needs no forwarding: any server can repeat its result,
+        // or drop it if the client has moved on to a later call.
+        let is_retry_of_committed = !matches!(self.replicated().seen(from.client, from.number), Seen::Never);
+        if is_responsible || is_retry_of_committed {
             return self.on_call(from, &Shared::new(command.clone()), out);
         }
 
@@ -34,6 +36,7 @@ impl<S: StateMachine> Chain<S> {
             Some(to) if to != self.id => {
                 self.send(to, Body::Call { caller: from, command: Shared::new(command.clone()) }, out)
             }
+            // The chain is too short to serve, so the client has to try again.
             _ => out.redirect(from, None),
         }
     }
@@ -69,8 +72,8 @@ impl<S: StateMachine> Chain<S> {
             return out.redirect(from, self.configuration.serving_head());
         }
 
-        // The first call under this number is on its way down the chain, or is a read that waits for the
-        // master or the tail. It will be answered, and nothing else under its number.
+        // A call number gets one response, that of the first command sent with it. So the call is dropped if
+        // an update with this number or a later one is in flight, or if a different read waits under it.
         let is_under_way = self.persistent.pending.get(&client).is_some_and(|&pending| number <= pending);
         if is_under_way || self.reads.asks_another(from, command) {
             return out.note(ChainEvent::SawCallAgain { client, number });
@@ -79,6 +82,7 @@ impl<S: StateMachine> Chain<S> {
             return self.on_read(from, command, out);
         }
 
+        // The head pushes back on clients while too many updates are unacknowledged.
         if self.persistent.sent.len() >= out.threshold("unanswered_updates", MAX_UNANSWERED) {
             return out.redirect(from, None);
         }
@@ -87,6 +91,7 @@ impl<S: StateMachine> Chain<S> {
         let entry = Entry { caller: from, command: command.clone() };
         self.persistent.write(Record::Updated { entries: Arc::from([entry]) }, out);
         self.send_on(out);
+        // In a chain of one server the head is also the tail, and commits the update at once.
         self.settle(out);
     }
 }

@@ -154,8 +154,9 @@ impl Configurations {
             }
             Change::Exclude { epoch, .. } | Change::Admit { epoch, .. } | Change::Promote { epoch } => *epoch,
             Change::Name { server, disk, of } => {
-                let known = self.disks.get(server);
-                if known != of.as_ref() || known == Some(disk) {
+                // The change must replace exactly the disk on record. Otherwise it is late or a duplicate.
+                let recorded = self.disks.get(server);
+                if recorded != of.as_ref() || recorded == Some(disk) {
                     return None;
                 }
                 // The chain loses no data by a first disk, or by the new disk of a server outside it, so the
@@ -167,6 +168,7 @@ impl Configurations {
                 *epoch
             }
         };
+        // A change for another epoch is stale, and only `Begin` applies before the first epoch.
         if target_epoch != *epoch || epoch.0 == 0 {
             return None;
         }
@@ -187,6 +189,7 @@ impl Configurations {
             }
         };
 
+        // A change that leaves every server in its place begins no epoch.
         if chain == self.current.chain && joining == self.current.joining {
             return None;
         }
@@ -222,7 +225,8 @@ impl Configurations {
 
         let mut survivors = alive_of(chain);
         if survivors.is_empty() && !serves {
-            // Only one of them is taken, because their histories may have diverged: each may have been given
+            // The chain has answered nothing, so the master falls back to the last chain that did. It picks
+            // only one of those servers, because their histories may have diverged: each may have been given
             // the state of another server since.
             survivors = alive_of(&self.base);
             survivors.truncate(1);
@@ -257,7 +261,7 @@ const FIRST_DISK: Time = Time(1);
 /// The number of checks that a server may take to join while others wait. It doubles each time that the
 /// server did not get in. Then it is another server's turn, since this one may be cut off from the tail,
 /// which the master cannot see.
-const LOOKS_TO_JOIN: u32 = 8;
+const CHECKS_TO_JOIN: u32 = 8;
 
 impl Detector {
     /// Counts a heartbeat as a sign of life, unless `unanswered` shows that the server no longer hears the
@@ -275,6 +279,7 @@ impl Detector {
         let alive = self.alive.replace(BTreeSet::new())?;
 
         let Configuration { epoch, chain, joining, .. } = &configurations.current;
+        // Servers that were silent since the last check are excluded, if that changes the configuration.
         let in_use = chain.iter().chain(joining).chain(&configurations.base);
         let dead: BTreeSet<NodeId> = in_use.copied().filter(|server| !alive.contains(server)).collect();
         let exclude = Change::Exclude { epoch: *epoch, dead };
@@ -303,12 +308,19 @@ impl Detector {
 
     /// Counts a check at which others wait while `joining` joins. Returns whether it has had its turn.
     fn takes_too_long(&mut self, joining: NodeId) -> bool {
-        let before = self.joining.filter(|(server, _)| *server == joining).map_or(0, |(_, looks)| looks);
+        let checks = match self.joining {
+            Some((server, checks)) if server == joining => checks + 1,
+            _ => 1,
+        };
+
+        // The limit doubles with each lost turn. The cap on the shift prevents an overflow.
         let turns_lost = self.turns_lost.entry(joining).or_default();
-        if before + 1 < LOOKS_TO_JOIN << (*turns_lost).min(16) {
-            self.joining = Some((joining, before + 1));
+        let max_checks = CHECKS_TO_JOIN << (*turns_lost).min(16);
+        if checks < max_checks {
+            self.joining = Some((joining, checks));
             return false;
         }
+
         *turns_lost += 1;
         self.joining = None;
         true
@@ -387,6 +399,7 @@ pub trait Master<S: StateMachine> {
             self.decide(Change::Name { server: from, disk, of }, out);
         }
 
+        // The welcome waits until the name is decided. With replicated masters, a later hello may get it.
         let Configurations { current, disks, .. } = self.decided();
         if disks.get(&from) == Some(&disk) {
             let epoch = current.epoch;
@@ -434,6 +447,7 @@ impl<S: StateMachine> Master<S> for Chain<S> {
         change.announce(&next, |event| out.note(event));
         self.persistent.write(Record::Decided(change), out);
 
+        // Naming a disk may leave the epoch as it is, and then there is nothing to announce.
         if next.epoch == self.epoch() {
             return;
         }
@@ -459,8 +473,9 @@ impl<S: StateMachine> Master<S> for Chain<S> {
         out.send(server, message);
     }
 
-    /// The disk does not say with which settings an earlier life ran, and a server may have run with others
-    /// than its master. So this is assumed only of a lone server, which could get its state from no other.
+    /// The disk does not record the settings of earlier boots, and a server's settings may differ from the
+    /// master's. So this is assumed only in the master's first life, and only of a lone server, which has no
+    /// peer to copy its state from.
     fn names_every_disk(&self) -> bool {
         self.config.rejoins && self.persistent.life == 1 && self.config.servers.len() == 1
     }

@@ -63,9 +63,12 @@ impl<S: StateMachine> Transfer<S> {
             self.frozen.sessions_after(client).map(|(client, call, output)| (client, call, output.clone()));
         let (sessions, _) = fill_piece(sessions, bytes);
 
+        // The next piece starts after these. A list that is exhausted keeps its previous position.
         let last_command = commands.last().cloned().or(command);
         let last_client = sessions.last().map(|(client, ..)| *client).or(client);
+        // When the state is exhausted, a final piece carries the uncommitted updates.
         let entries = (commands.is_empty() && sessions.is_empty()).then(|| self.entries.clone());
+        // Pieces may be cut repeatedly, so the start of the next one is recorded only the first time.
         if entries.is_none() && number + 1 == self.starts.len() as u64 {
             self.starts.push((last_command, last_client));
         }
@@ -97,6 +100,7 @@ impl<S: StateMachine> Chain<S> {
 
     /// Freezes a copy of the state for the joining server.
     fn begin_transfer(&mut self, joining: NodeId, out: &mut Effects<Self>) -> Box<Transfer<S>> {
+        // The server was already sent a state in this epoch, so the tail keeps more updates for it this time.
         if self.link.catch_up.is_some() {
             self.link.fell_behind += 1;
         }
@@ -124,6 +128,7 @@ impl<S: StateMachine> Chain<S> {
         if !self.configuration.is_joining(from) || transfer.piece.index != index {
             return;
         }
+        // The receipt counts the pieces that have arrived, which is also the number of the next one.
         let wanted = pieces.min(transfer.starts.len() as u64 - 1);
         if wanted == transfer.piece.number {
             return;
@@ -208,6 +213,7 @@ impl<S: StateMachine> Chain<S> {
             Some(same) if same.index == index => same,
             _ => Box::new(Reception { index, pieces: 0, own_state: self.own_state(index) }),
         };
+        // Pieces are accepted only in order. For any other, the receipt below names the one that is due.
         if piece.number == reception.pieces {
             self.take_piece(&mut reception, piece, out);
         }
@@ -221,6 +227,8 @@ impl<S: StateMachine> Chain<S> {
 
     /// Judges this server's state at the beginning of a transfer of the state after `index`.
     fn own_state(&self, index: Index) -> OwnState<S> {
+        // No chain can fall back to this state if the current chain serves, or if the state is empty or lacks
+        // a committed update.
         if self.configuration.serves || self.last() < index || self.last() == Index::ZERO {
             return OwnState::Dispensable;
         }
@@ -244,6 +252,7 @@ impl<S: StateMachine> Chain<S> {
         piece: &Arc<StatePiece<S>>,
         out: &mut Effects<Self>,
     ) {
+        // The own state has diverged. The pieces so far were only compared, so the transfer starts over.
         if reception.own_state.is_refuted_by(piece) {
             reception.own_state = OwnState::Dispensable;
             reception.pieces = 0;

@@ -105,6 +105,7 @@ impl<C> WaitingReads<C> {
 impl<S: StateMachine> Chain<S> {
     /// Spec: ChainReplication!AskRead, Craq!AskRead, Craq!AnswerAnyhow
     pub(crate) fn on_read(&mut self, from: Caller, command: &S::Command, out: &mut Effects<Self>) {
+        // An eventually consistent read needs no confirmation, and may see uncommitted updates.
         if self.config.reads == Reads::Eventual {
             out.note(ChainEvent::AnsweredAnyhow { epoch: self.epoch() });
             return out.reply_to_read(from, self.last().0, || self.newest(command));
@@ -112,6 +113,7 @@ impl<S: StateMachine> Chain<S> {
         if !self.answers_reads() {
             return out.redirect(from, self.configuration.serving_tail());
         }
+        // This is a retry of a read that is still waiting.
         if self.reads.waits(from) {
             return;
         }
@@ -134,6 +136,7 @@ impl<S: StateMachine> Chain<S> {
 
     /// Spec: ChainReplication!AskMaster, Craq!AskMaster
     fn ask_master(&mut self, out: &mut Effects<Self>) {
+        // Only one request is in flight at a time. Reads that arrive meanwhile share the next one.
         if self.reads.confirming.is_some() || self.reads.asked.is_empty() {
             return;
         }
@@ -145,12 +148,14 @@ impl<S: StateMachine> Chain<S> {
     }
 
     pub(crate) fn on_confirmed(&mut self, epoch: Epoch, round: Round, out: &mut Effects<Self>) {
+        // Only the reply to the round in flight, for the current epoch, confirms these reads.
         let Some((_, reads)) =
-            self.reads.confirming.take_if(|(asked, _)| *asked == round && epoch == self.configuration.epoch)
+            self.reads.confirming.take_if(|(sent, _)| *sent == round && epoch == self.configuration.epoch)
         else {
             return;
         };
 
+        // Clean reads are answered now. Dirty ones also need the commit index of the tail.
         let (clean, dirty): (Vec<_>, Vec<_>) = reads.into_iter().partition(|(_, read)| self.is_clean(read));
         self.reads.dirty.extend(dirty);
         self.answer(clean, false, out);
@@ -217,7 +222,7 @@ impl<S: StateMachine> Chain<S> {
         if !self.configuration.is_tail(from) || acked > self.last() {
             return out.note(ChainEvent::IgnoredNonsense { from });
         }
-        let Some((_, reads)) = self.reads.querying.take_if(|(asked, _)| *asked == round) else { return };
+        let Some((_, reads)) = self.reads.querying.take_if(|(sent, _)| *sent == round) else { return };
         self.learn_acked(acked, out);
         self.answer(reads, true, out);
         self.ask_tail(out);
@@ -252,6 +257,7 @@ impl<S: StateMachine> Chain<S> {
         if !self.sent().any(|entry| S::interferes(&entry.command, command)) {
             return self.state_machine().query(command);
         }
+        // The state holds only committed updates, so the uncommitted ones are applied to a copy.
         let mut dirty = self.replicated().clone();
         for entry in self.sent() {
             dirty.apply(entry.caller.client, entry.caller.number, &entry.command);

@@ -127,7 +127,7 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// Returns whether the tail still has all updates after this one, one by one.
+    /// Returns whether the tail still has all updates after `has` as entries that it can resend.
     fn keeps(&self, has: Index) -> bool {
         self.acked().since(has) <= self.kept.len()
     }
@@ -137,12 +137,15 @@ impl<S: StateMachine> Chain<S> {
     ///
     /// Spec: ChainReplication!SendState · §3.5
     fn send_state(&mut self, joining: NodeId, out: &mut Effects<Self>) {
+        // A large state goes in pieces (`pieces.rs`).
         if self.transfer.is_some() || self.sends_pieces(out) {
             return self.send_piece(joining, out);
         }
+
+        // The backoff is exponential: attempts 1, 2, 4, … send the state, and later every `LONGEST_PAUSE`th.
         self.link.lacked_state = self.link.lacked_state.saturating_add(1);
-        let times = self.link.lacked_state;
-        if !times.is_power_of_two() && !times.is_multiple_of(LONGEST_PAUSE) {
+        let attempt = self.link.lacked_state;
+        if !attempt.is_power_of_two() && !attempt.is_multiple_of(LONGEST_PAUSE) {
             return;
         }
 
@@ -182,6 +185,7 @@ impl<S: StateMachine> Chain<S> {
             return out.note(ChainEvent::IgnoredNonsense { from });
         }
 
+        // A duplicate or late state must not roll back a copy of this epoch that is at least as long.
         if !self.has_copy() || index.plus(entries.len()) > self.last() {
             out.note(ChainEvent::Restored { epoch: self.epoch(), index: index.plus(entries.len()) });
             let (image, entries) = (Arc::clone(image), Arc::clone(entries));
@@ -208,21 +212,26 @@ impl<S: StateMachine> Chain<S> {
         }
 
         self.settle(out);
+        // The joining server has every committed update, and after the handover none commits without it.
         if has >= self.acked() && !self.link.has_joined {
             self.link.has_joined = true;
             self.send(self.config.master, Body::Joined, out);
         }
     }
 
-    /// Returns whether another round would gain little for the joining server. If it would gain much, the
-    /// next round begins.
+    /// Returns whether the joining server has caught up far enough for the handover. Also begins the next
+    /// round of catching up, if the current one is over.
     fn is_near(&mut self, has: Index) -> bool {
         let last = self.last();
         let lacks = last.since(has);
         let Some(round) = &mut self.link.catch_up else { return lacks == 0 };
+        // The current round is not over yet.
         if has < round.up_to {
             return false;
         }
+
+        // The next round begins. It is worth waiting for only after the first round, or after one that at
+        // least halved the backlog.
         let before = core::mem::replace(round, CatchUp { up_to: last, lacked: Some(lacks) });
         lacks == 0 || before.lacked.is_some_and(|lacked| lacks > lacked / 2)
     }

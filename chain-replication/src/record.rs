@@ -134,8 +134,11 @@ impl<S: StateMachine> Durable for Persistent<S> {
     fn apply_without_freeing(&mut self, record: &Record<S>) -> Option<Garbage> {
         // The first piece of a transfer discards the old state. Freeing that may be slow, so it is left to
         // the caller.
-        let begins = matches!(record, Record::Piece(piece) if piece.number == 0);
-        let replaced = begins.then(|| Arc::new(core::mem::take(&mut self.replicated)) as Garbage);
+        let mut replaced: Option<Garbage> = None;
+        if matches!(record, Record::Piece(piece) if piece.number == 0) {
+            replaced = Some(Arc::new(core::mem::take(&mut self.replicated)));
+        }
+
         self.apply(record);
         replaced
     }
@@ -155,6 +158,7 @@ impl<S: StateMachine> Persistent<S> {
             let Entry { caller, command } = entry;
             self.replicated.apply(caller.client, caller.number, &command);
             self.acked = self.acked.next();
+            // The entry stays if a later call of this client is still uncommitted.
             if self.pending.get(&caller.client) == Some(&caller.number) {
                 self.pending.remove(&caller.client);
             }

@@ -74,6 +74,7 @@ impl<S: StateMachine> Chain<S> {
 
         let next = self.last().next();
         let window = next.plus(out.threshold("early_updates", MAX_EARLY));
+        // Updates first go into the reorder buffer. Duplicates, and updates too far ahead, are dropped.
         for (position, entry) in entries.iter().enumerate() {
             let index = first.plus(position);
             if index >= next && index < window {
@@ -90,8 +91,8 @@ impl<S: StateMachine> Chain<S> {
             self.send_on(out);
             self.settle(out);
         }
-        // A joining server always reports its progress; the others do when they are asked, and when the tail
-        // has it.
+        // A joining server always reports its progress. A member acknowledges when it commits, and here only
+        // for a duplicate or an empty message, which shows that its predecessor still waits for an Ack.
         if is_joining || (!news && first <= next) {
             self.acknowledge(out);
         }
@@ -113,7 +114,7 @@ impl<S: StateMachine> Chain<S> {
     pub(crate) fn send_on(&mut self, out: &mut Effects<Self>) {
         let Some(to) = self.successor() else { return };
         if self.link.has.is_none() && self.configuration.joining == Some(to) {
-            return; // It was not given the state yet.
+            return; // The joining server has not confirmed that it has the state.
         }
         let from = self.link.sent;
         let Some(entries) = self.entries_after(from).filter(|entries| !entries.is_empty()) else { return };
@@ -121,9 +122,10 @@ impl<S: StateMachine> Chain<S> {
         self.send(to, Body::Update { first: from.next(), entries }, out);
     }
 
-    /// Returns the updates after `index`, as many as one message carries; `None` if some are no longer here
-    /// one by one.
+    /// Returns the updates after `index`, as many as one message carries; `None` if some of them survive only
+    /// as part of the state.
     fn entries_after(&self, index: Index) -> Option<Arc<[Entry<S::Command>]>> {
+        // `kept` holds the updates that end at `acked`, and `sent` holds those after it.
         let begin = Index(self.acked().0.checked_sub(self.kept.len() as u64)?);
         if index < begin {
             return None;
@@ -141,11 +143,11 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// "When the tail has processed it, …": applies, answers and acknowledges the updates that can no longer
-    /// be lost.
+    /// "When the tail has processed it, …": commits the updates that can no longer be lost, replies to their
+    /// clients and acknowledges them. Only the tail of a serving chain does so; elsewhere this does nothing.
     ///
-    /// Every server of the chain has what its tail has, so that is committed. It holds in an epoch that is
-    /// over as well: the chains after it are made of servers of this one, and of servers that got the state
+    /// Every server of the chain has what its tail has, so those updates are committed. That is true even if
+    /// the epoch is over: later chains are made of servers of this one, and of servers that got the state
     /// from one that had these updates. A tail that has handed over no longer decides alone: it commits only
     /// what the joining server has as well. And a chain that is too short commits nothing.
     ///
@@ -204,6 +206,7 @@ impl<S: StateMachine> Chain<S> {
         if self.successor() != Some(from) || has > self.last() || acked > has {
             return out.note(ChainEvent::IgnoredNonsense { from });
         }
+        // This Ack is for an older copy of the state, which the transfer in progress replaces.
         if self.replaces_copy(has) {
             return;
         }
@@ -214,6 +217,7 @@ impl<S: StateMachine> Chain<S> {
             self.link.sent = has;
             self.end_transfer(out);
         }
+        // Acks may be reordered, so the recorded progress only grows.
         self.link.moved |= Some(has) > self.link.has || acked > self.acked();
         self.link.has = self.link.has.max(Some(has));
         self.link.sent = self.link.sent.max(has);
@@ -221,6 +225,7 @@ impl<S: StateMachine> Chain<S> {
         if self.configuration.is_member(from) {
             self.learn_acked(acked, out);
         } else {
+            // The successor is joining. The tail keeps only the committed updates that it still lacks.
             self.kept.drain(..self.kept.len().saturating_sub(self.acked().since(has)));
             self.hand_over(out);
         }
@@ -247,11 +252,12 @@ impl<S: StateMachine> Chain<S> {
         let Some(to) = self.successor() else { return };
         let joins = self.configuration.joining == Some(to);
         if joins && self.link.has_joined {
-            // The master has not heard this yet, or there would be a later epoch. It is told again, whether
-            // or not the joining server got further.
+            // The master would have begun a later epoch if `Joined` had arrived, so the message is repeated,
+            // whether or not the joining server has made progress.
             self.send(self.config.master, Body::Joined, out);
         }
 
+        // The link has made progress since the last timer, so nothing is presumed lost.
         if moved {
             return;
         }

@@ -241,7 +241,7 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Records a configuration, and checks that its epoch has no other.
+    /// Records a configuration, and checks that no different one was seen for its epoch.
     fn decided(&mut self, configuration: &Configuration) -> Checked {
         let first = self.configurations.entry(configuration.epoch).or_insert_with(|| configuration.clone());
         if first != configuration {
@@ -272,6 +272,7 @@ impl<S: StateMachine> Watch<S> {
             }
         }
 
+        // The commit counts only once its record is durable.
         let record = self.written.get(&node.id()).copied().unwrap_or_default();
         self.unsynced.entry(node.id()).or_default().push_back(Commit { record, index, dropped: None });
         Ok(())

@@ -107,6 +107,7 @@ impl Failovers {
             _ => format!("the chain loses {}", names(&lost, " ")),
         };
 
+        // The failover starts when the master last heard from the first of the lost servers to fall silent.
         let mut start = now;
         let mut spans = Vec::new();
         for server in lost {
@@ -127,6 +128,7 @@ impl Failovers {
                 spans.push(Summary::of(server, format!("last contact with {master}"), at, at));
             }
             spans.push(Summary::of(master, format!("hears nothing from {server}"), silent_since, now));
+            // A crash is shown only if the downtime overlaps the silence.
             if let Some(&(from, until)) = self.downtimes.get(&server)
                 && until.is_none_or(|until| until > silent_since)
             {

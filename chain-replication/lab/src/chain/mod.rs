@@ -56,10 +56,6 @@ pub type Craq = ChainReplication<AtEveryServer>;
 
 /// A node whose state machine is the key–value store: a server, or the master.
 pub type ChainNode = synod_chain_replication::Chain<Store>;
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ChainNode`")]
-pub type Server = ChainNode;
 
 /// Chain replication or CRAQ. They differ in which servers answer reads.
 #[derive(Debug)]
@@ -163,7 +159,8 @@ impl<R: Answered> Simulated for ChainReplication<R> {
 
     /// The cluster needs the master and the shortest chain that may serve.
     fn needed(config: &Config) -> Option<u32> {
-        Some(config.least as u32 + u32::from(!config.servers.contains(&config.master)))
+        let separate_masters = if config.servers.contains(&config.master) { 0 } else { 1 };
+        Some(config.least as u32 + separate_masters)
     }
 
     fn is_fault_target(node: &ChainNode) -> bool {
@@ -239,3 +236,8 @@ impl<R: Answered> Replicates for ChainReplication<R> {
 pub fn report(node: &ChainNode, config: &Config, masters: &[NodeId]) -> Report {
     node.status_report(config, masters).store_bytes(node.state_machine().bytes())
 }
+
+/// The name of this type in version 0.1.0.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ChainNode`")]
+pub type Server = ChainNode;

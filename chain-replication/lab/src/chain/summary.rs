@@ -21,6 +21,7 @@ use crate::summary::{Line, Summary};
 /// Reports the changes of the chain and the first dirty reads, and counts them.
 #[derive(Debug, Default)]
 pub struct ChainSummary {
+    /// The time, the new epoch and the new chain of each exclusion and promotion.
     configurations: Vec<(Time, Epoch, Vec<NodeId>)>,
     excluded: u64,
     lost_disks: u64,

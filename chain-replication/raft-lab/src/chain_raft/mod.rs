@@ -49,11 +49,6 @@ pub use spans::ChainRaftNarrator;
 pub use summary::ChainRaftSummary;
 pub use watch::Watch;
 
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ChainRaftNode`")]
-pub type Server = ChainRaftNode;
-
 /// Chain replication with replicated masters, for use in tests and in the algorithm registry.
 #[derive(Debug)]
 pub struct ChainRaft;
@@ -269,3 +264,8 @@ fn report(node: &ChainRaftNode, config: &Config) -> Report {
 fn has_rejoined(node: &ChainRaftNode) -> bool {
     node.chain().is_none_or(chain::Chain::is_whole)
 }
+
+/// The name of this type in version 0.1.0.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ChainRaftNode`")]
+pub type Server = ChainRaftNode;
