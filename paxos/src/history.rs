@@ -80,7 +80,9 @@ impl Written {
     ) -> impl Iterator<Item = (u64, &'a Effect<N>)> + use<'a, N> {
         let mut written = self.0.get(&node).copied().unwrap_or(0);
         effects.iter().map(move |effect| {
-            written += u64::from(matches!(effect, Effect::Persist(_)));
+            if matches!(effect, Effect::Persist(_)) {
+                written += 1;
+            }
             (written, effect)
         })
     }

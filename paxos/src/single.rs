@@ -4,15 +4,18 @@
 //! chosen: its own, or another client's.
 //!
 //! ```text
-//!   proposer                      acceptors                     learners
-//!      │ Prepare(b) ────────────────▶│ promise b, on disk            │
-//!      │◀──────── Promise(b, latest vote) │                          │
-//!      │   a phase-1 quorum promised:     │                          │
-//!      │   the value is now decided by    │                          │
-//!      │   the votes, or free             │                          │
-//!      │ Accept(b, v) ──────────────▶│ vote for v in b, on disk      │
-//!      │                             │ Accepted(b, v) ──────────────▶│ a phase-2 quorum voted in b:
-//!      │                             │                               │ v is chosen
+//!   proposer                         acceptors                    learners
+//!      │── Prepare(b) ──────────────────▶│                           │
+//!      │                         promise b, on disk                  │
+//!      │◀───── Promise(b, latest vote) ──│                           │
+//!   a phase-1 quorum promised:           │                           │
+//!   the reported votes determine v,      │                           │
+//!   or leave it free                     │                           │
+//!      │── Accept(b, v) ────────────────▶│                           │
+//!      │                      vote for v in b, on disk               │
+//!      │                                 │── Accepted(b, v) ────────▶│
+//!      │                                 │             a phase-2 quorum voted in b:
+//!      │                                 │             v is chosen
 //! ```
 mod message;
 pub use message::{PaxosMessage, Vote};

@@ -36,6 +36,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             return self.refuse(from, ballot, out);
         }
 
+        // A heartbeat has no values. Its event reports slot 0 as both the first and the last.
         let last = if values.is_empty() { Slot::ZERO } else { first.plus(values.len() - 1) };
         out.note(MultiPaxosEvent::Accepted { ballot, first: first.min(last), last });
         self.vote(accept, out);
@@ -60,8 +61,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     fn contradicts(&self, accept: &Phase2a<'_, S::Command>) -> bool {
         let Some(slots) = accept.first.run(accept.values.len()) else { return false };
         self.persistent.votes.range(slots).any(|(slot, vote)| {
-            let is_settled = vote.ballot == accept.ballot || *slot <= self.chosen;
-            is_settled && accept.values[(slot.0 - accept.first.0) as usize] != vote.value
+            let is_value_fixed = vote.ballot == accept.ballot || *slot <= self.chosen;
+            is_value_fixed && accept.values[(slot.0 - accept.first.0) as usize] != vote.value
         })
     }
 
@@ -73,13 +74,13 @@ impl<S: StateMachine> MultiPaxos<S> {
             slot <= self.persistent.cut
                 || self.persistent.votes.get(&slot).is_some_and(|vote| vote.ballot == *ballot)
         };
-        let known = (first.0..).map(Slot).take(values.len()).take_while(|slot| is_written(*slot)).count();
+        let written = (first.0..).map(Slot).take(values.len()).take_while(|slot| is_written(*slot)).count();
 
-        if known < values.len() {
+        if written < values.len() {
             let record = Record::Voted {
                 ballot: *ballot,
-                first: first.plus(known),
-                values: if known == 0 { Arc::clone(values) } else { values[known..].into() },
+                first: first.plus(written),
+                values: if written == 0 { Arc::clone(values) } else { values[written..].into() },
                 chosen: self.chosen,
             };
             self.persistent.write(record, out);

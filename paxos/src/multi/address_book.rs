@@ -1,21 +1,23 @@
-//! A reconfiguration may name only known servers, and yet all servers execute it alike, whatever their own
-//! `spares` are.
+//! Checks that a reconfiguration names only servers of the address book (`members` and `spares`).
 //!
-//! 1. The leader checks a change against its address book, and refuses a stranger without using the log.
-//! 2. It *introduces* each spare of the change by a value in the log, once for all time.
+//! Servers may be configured with different `spares`, but all must execute a slot with the same outcome. So
+//! the leader checks a change before it proposes it, and records the check in the log:
+//!
+//! 1. It refuses a change that names a server outside its address book, without using the log.
+//! 2. For each spare that the log does not know yet, it proposes an *introduction*: a value that adds the
+//!    server to the replicated state permanently.
 //! 3. It proposes the change only after it has executed these values, so they are chosen in earlier slots.
 //!
-//! The first members are the same everywhere, so the replicated state alone shows that such a change names no
-//! stranger.
+//! The initial `members` are the same everywhere, so executing such a change needs no address book.
 //!
-//! A leader of release 80bb256 or earlier proposes any change unchecked, and introduces no server. Each
-//! server then refuses a stranger when it executes the slot. Such a change has to keep that meaning, and the
-//! missing introductions tell it from a checked one.
+//! A leader of release 0.1.1c or earlier proposes any change unchecked, and introduces no server. Each server
+//! then checks the change against its own address book when it executes the slot. Such a change has to keep
+//! that meaning, and is recognised by its missing introductions.
 use synod_protocol::{NodeId, Replicated, StateMachine};
 
 use super::{Config, Request, Schedule, compat::is_introduced};
 
-/// Returns the servers that this request names, and that the executed slots do not know.
+/// Returns the servers that this request names, and that are neither initial members nor introduced.
 pub(crate) fn unknown_to_the_log<S: StateMachine>(
     request: &Request<S::Command>,
     config: &Config,

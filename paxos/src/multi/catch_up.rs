@@ -105,16 +105,19 @@ impl<S: StateMachine> MultiPaxos<S> {
         let chosen = self.chosen;
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(&to) else { return };
+        // The follower has caught up.
         let Some(missing) = missing else {
             progress.helped_through = None;
             return;
         };
+        // The missing slot is already on its way.
         if progress.helped_through.is_some_and(|through| missing <= through) {
             return;
         }
 
         progress.is_stalled = false;
         progress.grace = 0;
+        // The slot was compacted away, so the follower needs the snapshot.
         if missing <= self.persistent.cut
             && let Some(snapshot) = self.persistent.snapshot.clone()
         {
@@ -128,6 +131,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             return out.send(to, MultiPaxosMessage::Install { ballot, snapshot });
         }
 
+        // The log still has the slots. One message is sent now, and the follower's reply asks for the next.
         let last = chosen.min(missing.plus(self.config.max_slots_per_message - 1));
         progress.helped_through = Some(last);
         self.send_accept(to, Some((missing, last)), out);

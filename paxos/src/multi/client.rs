@@ -34,6 +34,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         let leader = self.leader();
         let ballot = self.promised();
         let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, leader) };
+        // A read takes no slot (`read.rs`).
         if let Request::Command(command) = request
             && S::is_read_only(command)
         {
@@ -41,11 +42,13 @@ impl<S: StateMachine> MultiPaxos<S> {
             return self.answer_reads(out);
         }
 
-        // A later call of its client, or this one, has a slot in this ballot; its answer will come.
+        // This call is already queued or proposed in this ballot, or a later call of its client is.
         if self.waiting.get(&client).is_some_and(|waiting| *waiting >= (number, ballot)) {
             return;
         }
 
+        // A reconfiguration may name only servers of the address book, and those that are new to the log are
+        // introduced first (`address_book.rs`).
         let unknown = || unknown_to_the_log(request, &self.config, &self.replicated, &self.schedule);
         if let Some(node) = unknown().find(|server| !self.servers.contains(server)) {
             return out.reply(from, Response::Refused(Refusal::Stranger { node }));
@@ -61,10 +64,12 @@ impl<S: StateMachine> MultiPaxos<S> {
     fn waits_for_another(&self, from: Caller, request: &Request<S::Command>) -> bool {
         let Role::Leader(leadership) = &self.role else { return false };
         let Caller { client, number, .. } = from;
+        // No write waits under this number, so only a read can conflict with the request.
         if self.waiting.get(&client) != Some(&(number, self.promised())) {
             return leadership.reads.asks_another(from, request);
         }
 
+        // The waiting write is either still queued, or proposed for a slot that is not chosen yet.
         let is_another = |value: &Value<S::Command>| match value {
             Value::Command { client: voted_client, number: voted_number, command } => {
                 (*voted_client, *voted_number) == (client, number) && **command != *request

@@ -1,16 +1,18 @@
 //! Phase 1, once for all slots (§3), and what makes a server begin it.
 //!
 //! ```text
-//!                no word from the leader          election timeout
-//!   ┌── Follower ───────────────────────▶ Follower ────────────────▶ Candidate ◀─┐ election timeout, or
-//!   │  of a leader                       no leader                     │   ▲     │ a later ballot exists
-//!   │      ▲                                 ▲                         │   └─────┤
-//!   │      │ Accept                          │ promised another         │ phase-1 quorum promised
-//!   │      └──────────── from any ───────────┴───────── from any        ▼         │
-//!   │                                        ▲                       Leader ──────┘
-//!   └────────────────────────────────────────┴──────────────────────────┘
-//!                                              no phase-2 quorum heard
+//!   Follower of a leader ──▶ Follower without one ──▶ Candidate ──▶ Leader
 //! ```
+//!
+//! | from | on | to |
+//! |---|---|---|
+//! | follower of a leader | silence for the shortest election timeout | follower without a leader |
+//! | follower without a leader, candidate | the election timeout | candidate |
+//! | candidate | promises of a phase-1 quorum | leader |
+//! | leader | a Nack from a later ballot's proposer, or too few promises of new acceptors | candidate |
+//! | leader | another Nack, or silence of its phase-2 quorum | follower without a leader |
+//! | follower, candidate | promising another server's ballot | follower without a leader |
+//! | any | an Accept of the promised ballot or a later one | follower of the sender |
 //!
 //! "In normal operation, a single server is elected to be the leader" (§3). Safety does not depend on which.
 //! Any number of servers may think that they lead; ballots decide.
@@ -36,7 +38,7 @@ use super::{
 };
 
 /// The factor by which the election timeout is longer on a server that is not an acceptor.
-const OUTSIDER: u32 = 4;
+const NON_ACCEPTOR_FACTOR: u32 = 4;
 
 /// A server in phase 1.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -93,6 +95,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.persistent.write(Record::Promised(ballot), out);
         self.highest = ballot;
 
+        // The candidate is the first acceptor to promise, and reports its own votes.
         let own_votes = self.persistent.votes.range(chosen.next()..);
         self.role = Role::Candidate(Candidacy {
             promises: BTreeSet::from([self.id]),
@@ -139,6 +142,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         let Role::Candidate(candidacy) = &mut self.role else { return };
         if self.schedule.is_promised_by(&candidacy.promises) {
             let promises = mem::take(&mut candidacy.promises);
+            // A snapshot that came with a promise may have advanced `chosen` past some reported votes.
             let latest = candidacy.latest.split_off(&self.chosen.next());
             self.lead(promises, latest, out);
         }
@@ -231,6 +235,7 @@ impl<S: StateMachine> MultiPaxos<S> {
 
         let ballot = self.promised();
         let before = mem::replace(&mut self.role, Role::Follower { leader });
+        // The election timer runs exactly on candidates and on followers without a leader.
         let mut election_is_armed = true;
         match before {
             Role::Leader(leadership) => {
@@ -238,7 +243,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                 election_is_armed = false;
                 out.cancel_timer(Timer::Heartbeat);
                 out.cancel_timer(Timer::CheckQuorum);
-                // None of these was proposed or answered, so another server may handle them.
+                // These calls were neither proposed nor answered, so another server may handle them.
                 for caller in leadership.unproposed() {
                     self.waiting.remove(&caller.client);
                     out.redirect(caller, leader);
@@ -286,7 +291,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// are acceptors.
     pub(crate) fn election_timeout(&self) -> Range<Duration> {
         let Range { start, end } = self.config.election_timeout;
-        let factor = self.backoff.factor() * if self.schedule.has(self.id) { 1 } else { OUTSIDER };
+        let role_factor = if self.schedule.has(self.id) { 1 } else { NON_ACCEPTOR_FACTOR };
+        let factor = self.backoff.factor() * role_factor;
         start.saturating_mul(factor)..end.saturating_mul(factor)
     }
 

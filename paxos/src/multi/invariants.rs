@@ -123,11 +123,6 @@ pub(crate) fn votes<S: StateMachine>(
     values.iter().zip(first.0..).map(move |(value, slot)| (Slot(slot), ballot, value))
 }
 
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ClientRequests`")]
-pub type Asked = ClientRequests;
-
 /// The clients' requests: for each call, its client, its number, and a digest of its content.
 ///
 /// If a call is repeated with other content, both count as requested. Servers that do not know of each other
@@ -207,3 +202,8 @@ pub fn promises_kept<S: StateMachine>(node: &MultiPaxos<S>) -> Checked {
         None => Ok(()),
     }
 }
+
+/// The name of this type in version 0.1.0.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ClientRequests`")]
+pub type Asked = ClientRequests;

@@ -80,10 +80,11 @@ impl<S: StateMachine> MultiPaxos<S> {
             return self.chosen;
         }
         let votes = self.persistent.votes.range(self.chosen.next()..=chosen);
-        let known = votes
+        // The count stops at the first gap, or at the first vote of another ballot.
+        let trusted = votes
             .zip(self.chosen.next().0..)
             .take_while(|((slot, vote), expected)| slot.0 == *expected && vote.ballot == ballot);
-        self.chosen.plus(known.count())
+        self.chosen.plus(trusted.count())
     }
 
     /// Executes, at a follower, the slots that the leader reports as chosen.
@@ -212,11 +213,13 @@ impl<S: StateMachine> MultiPaxos<S> {
         let every = out.threshold("snapshot_slots", self.config.snapshot_every);
         let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(every);
         let early = mem::take(&mut self.early_snapshot);
+        // A regular snapshot needs both enough slots and enough bytes. An early one needs neither.
         let is_due = through >= earliest && self.weights.log > self.weights.due;
         if !is_due && early == EarlySnapshot::default() {
             return;
         }
 
+        // Some slots stay behind the snapshot for lagging followers, but an unchecked change never does.
         let min_cut = self.persistent.cut.max(early.unchecked_change.unwrap_or_default());
         let cut = through.minus(self.config.kept_behind_snapshot).max(min_cut);
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });

@@ -123,6 +123,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Counts the grant in an acceptor's latest reply of this ballot, for no longer than the leader's own
     /// lease.
     pub(crate) fn count_grant(&mut self, from: NodeId, round: Round) {
+        // The grant counts from when its round was sent, which is before the acceptor began to count.
         if let (Some(config), Role::Leader(leadership)) = (&self.config.lease, &mut self.role)
             && let Some(Terms::Granted(length)) = round.lease
             && let Some(progress) = leadership.followers.get_mut(&from)

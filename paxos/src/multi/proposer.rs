@@ -145,6 +145,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Proposes what may be proposed, executes what is chosen, answers what can be answered.
     pub(crate) fn drive(&mut self, out: &mut Effects<Self>) {
         loop {
+            // Choosing slots moves the window, which may make room for more proposals.
             self.fill_slots(out);
             if !self.choose(out) {
                 break;
@@ -168,6 +169,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             && leadership.runs.len() < max_runs
         {
             let first = leadership.next;
+            // A run ends with the window, with a full message, or with its configuration.
             let last = window_end.min(first.plus(max_slots - 1)).min(self.schedule.last_governed_with(first));
 
             let (mut values, mut no_ops) = (Vec::new(), 0);
@@ -179,6 +181,9 @@ impl<S: StateMachine> MultiPaxos<S> {
                 if let Some(after) = leadership.leave_out_votes(slot, window) {
                     out.note(MultiPaxosEvent::IgnoredVotes { after });
                 }
+
+                // The slot gets the first that applies: the result of phase 1, an introduction, a client's
+                // call, or a no-op that pads the log up to a pending reconfiguration.
                 let value = if slot <= leadership.recovered {
                     leadership.latest.remove(&slot).map_or(Value::NoOp, |vote| vote.value)
                 } else if let Some(server) = leadership.to_introduce.pop_first() {
@@ -192,7 +197,9 @@ impl<S: StateMachine> MultiPaxos<S> {
                 } else {
                     break;
                 };
-                no_ops += u64::from(value == Value::NoOp);
+                if value == Value::NoOp {
+                    no_ops += 1;
+                }
                 values.push(value);
             }
 
@@ -246,12 +253,14 @@ impl<S: StateMachine> MultiPaxos<S> {
         let chosen = self.chosen;
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(&from) else { return };
+        // No correct acceptor answers a round that has not begun, or misses a slot that is not chosen.
         if round.number > leadership.round || missing.is_some_and(|slot| slot > chosen) {
             return out.note(MultiPaxosEvent::IgnoredNonsense { from });
         }
 
         leadership.contact.accepted_by(from);
         progress.round = progress.round.max(round.number);
+        // A reply to a resend may cover several runs. It is a vote only for those that it covers whole.
         if let Some(slots) = first.run(count as usize) {
             let covered = |run: &&mut Run| slots.contains(&run.first) && slots.contains(&run.last);
             for run in leadership.runs.iter_mut().filter(covered) {
@@ -276,6 +285,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     fn choose(&mut self, out: &mut Effects<Self>) -> bool {
         let ballot = self.promised();
         let Role::Leader(leadership) = &self.role else { return false };
+        // Only the chosen prefix is removed. A run behind an open one waits for it.
         let runs = leadership.runs.iter().take_while(|run| self.is_chosen(run)).count();
         let Role::Leader(leadership) = &mut self.role else { return false };
         let Some(run) = leadership.runs.drain(..runs).next_back() else { return false };

@@ -156,8 +156,9 @@ impl Schedule {
         Schedule { current: self.current.clone(), later: self.later.clone(), calls: BTreeMap::new() }
     }
 
-    /// Executes the reconfiguration in `slot`, which is the first executed slot of its call. `stranger` is an
-    /// unknown server that it names.
+    /// Executes the reconfiguration in `slot`, which is the first executed slot of its call. If the change
+    /// names a server outside the address book, the caller passes it as `stranger`, and the change is
+    /// refused.
     pub(crate) fn execute(
         &mut self,
         (client, number): (ClientId, u64),
@@ -185,11 +186,12 @@ impl Schedule {
         self.execute(call, change, slot, 0, None)
     }
 
-    /// A change takes effect α slots later: up to there, leaders may have proposed without knowing what it
-    /// says.
+    /// Validates the change and appends its era to the schedule. The era begins α slots later, because
+    /// leaders may have proposed up to there without knowing of the change.
     fn scheduled(&mut self, change: &Reconfiguration, slot: Slot, window: usize) -> Outcome {
         let quorums = Quorums::new(&change.members, change.quorums).map_err(Refusal::Quorums)?;
         let latest = self.latest().epoch;
+        // A conditional change applies only on top of the epoch that it names.
         if let Some(after) = change.after
             && after != latest
         {
@@ -204,6 +206,7 @@ impl Schedule {
 
     /// Notes that all slots up to `through` are executed.
     pub(crate) fn executed(&mut self, through: Slot) {
+        // Of the eras that have begun by the next slot, the last becomes current and the others are over.
         let begun = self.later.iter().take_while(|era| era.from <= through.next()).count();
         if let Some(era) = self.later.drain(..begun).next_back() {
             self.current = era;

@@ -209,12 +209,12 @@ impl<S: StateMachine> Watch<S> {
 
         for effect in effects {
             let Effect::Reply(caller, answer) = effect else { continue };
-            let Some(settled) = self.reads.remove(caller) else { continue };
-            if answers_reads && matches!(answer, Answer::Done(_)) && node.chosen() < settled {
+            let Some(required) = self.reads.remove(caller) else { continue };
+            if answers_reads && matches!(answer, Answer::Done(_)) && node.chosen() < required {
                 let id = node.id();
                 let executed = node.chosen();
                 let message = format!(
-                    "{id} answered a read of {} after slot {executed}, but slot {settled} had been executed before the read arrived",
+                    "{id} answered a read of {} after slot {executed}, but slot {required} had been executed before the read arrived",
                     caller.client
                 );
                 return Err(Violation::new(name::READS_ARE_FRESH, message));

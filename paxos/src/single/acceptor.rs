@@ -15,13 +15,16 @@ impl<V: Data> Paxos<V> {
     pub(crate) fn on_prepare(&mut self, from: NodeId, ballot: Ballot, out: &mut Effects<Self>) {
         self.highest = self.highest.max(ballot);
         match self.promise(ballot, out) {
-            Some(vote) => out.send(from, PaxosMessage::Promise { ballot, vote }),
+            Some(last_vote) => out.send(from, PaxosMessage::Promise { ballot, vote: last_vote }),
             None => self.refuse(from, ballot, out),
         }
     }
 
-    /// Promises the ballot and returns the previous vote. Returns `None` if this ballot or a later one was
-    /// already promised.
+    /// Promises the ballot if it can. Returns:
+    ///
+    /// * `None` for a refusal, because this ballot or a later one was already promised;
+    /// * `Some(None)` for a promise by an acceptor that has never voted;
+    /// * `Some(Some(vote))` for a promise, with the acceptor's latest vote.
     ///
     /// Spec: Paxos!Phase1b · §2.2
     pub(crate) fn promise(&mut self, ballot: Ballot, out: &mut Effects<Self>) -> Option<Option<Vote<V>>> {
@@ -41,6 +44,7 @@ impl<V: Data> Paxos<V> {
         if ballot < self.persistent.promised {
             return self.refuse(from, ballot, out);
         }
+        // A correct proposer sends only one value in a ballot.
         if self.vote().is_some_and(|vote| vote.ballot == ballot && vote.value != *value) {
             return out.note(PaxosEvent::IgnoredNonsense { from });
         }
@@ -56,6 +60,7 @@ impl<V: Data> Paxos<V> {
             return;
         }
         out.note(PaxosEvent::Accepted { ballot });
+        // A duplicate Accept needs no second write, but the learners are notified again.
         if self.vote().is_none_or(|vote| vote.ballot < ballot) {
             self.persistent.write(Record::Voted(Vote { ballot, value: value.clone() }), out);
         }

@@ -17,9 +17,11 @@ impl<V: Data> Paxos<V> {
     pub(crate) fn on_accepted(&mut self, from: NodeId, ballot: Ballot, value: &V, out: &mut Effects<Self>) {
         self.highest = self.highest.max(ballot);
         let known = self.votes.get(&from);
+        // A ballot has only one value, so no correct acceptor reports a second one.
         if self.votes.values().any(|vote| vote.ballot == ballot && vote.value != *value) {
             return out.note(PaxosEvent::IgnoredNonsense { from });
         }
+        // The value is already learned, or this vote is a duplicate or older than the one on record.
         if self.chosen.is_some() || known.is_some_and(|vote| vote.ballot >= ballot) {
             return;
         }

@@ -50,10 +50,6 @@ pub struct MultiPaxos;
 
 /// A server whose state machine is the key–value store.
 pub type MultiPaxosNode = multi::MultiPaxos<Store>;
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `MultiPaxosNode`")]
-pub type Server = MultiPaxosNode;
 /// A command of the store, or a reconfiguration.
 pub type Request = multi::Request<Command>;
 /// The store's output, or the outcome of a reconfiguration.
@@ -222,3 +218,8 @@ impl Simulated for MultiPaxos {
 impl Replicates for MultiPaxos {
     const VICTIMS: &'static [(&'static str, Victim)] = &[("the leader", Victim::Favourite)];
 }
+
+/// The name of this type in version 0.1.0.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `MultiPaxosNode`")]
+pub type Server = MultiPaxosNode;

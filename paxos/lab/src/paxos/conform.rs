@@ -131,6 +131,7 @@ impl Judge<PaxosNode> for Proposals {
 
 /// Encodes a ballot as an integer for the spec. The order is preserved for node ids below 128.
 pub(crate) fn number(ballot: Ballot) -> i64 {
+    // The proposer takes the low 7 bits. The fallback for a round beyond `i64` leaves room for them.
     i64::try_from(ballot.round).unwrap_or(i64::MAX >> 8) * 128 + i64::from(ballot.proposer.0)
 }
 

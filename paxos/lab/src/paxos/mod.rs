@@ -48,10 +48,6 @@ pub struct Paxos;
 
 /// A server.
 pub type PaxosNode = single::Paxos<Proposal>;
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `PaxosNode`")]
-pub type Server = PaxosNode;
 
 impl Algorithm for Paxos {
     type Node = PaxosNode;
@@ -166,3 +162,8 @@ pub(crate) fn larger_than_majority(quorums: QuorumSizes, members: usize) -> Opti
     let larger = quorums.phase_1.max(quorums.phase_2);
     (larger > majority(members)).then_some(larger as u32)
 }
+
+/// The name of this type in version 0.1.0.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `PaxosNode`")]
+pub type Server = PaxosNode;

@@ -45,7 +45,9 @@ impl Summary<PaxosNode> for PaxosSummary {
         let note = match *event {
             PaxosEvent::Prepared { .. } => self.on_prepared(node, note),
             PaxosEvent::Proposed { ballot, bound_by } => {
-                self.bound += u64::from(bound_by.is_some());
+                if bound_by.is_some() {
+                    self.bound += 1;
+                }
                 return Some(Line::new(format!("{} ({})", Line::of(node, note)?.text, self.value(ballot))));
             }
             PaxosEvent::Learned { ballot } => self.on_learned(at, node, ballot, note),
