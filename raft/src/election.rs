@@ -101,7 +101,7 @@ impl<S: StateMachine> Server<S> {
             && !is_bound
             && self.is_up_to_date(last_log);
 
-        let other = self.voted_for().filter(|_| !free);
+        let other = if free { None } else { self.voted_for() };
         let why = Why((!granted).then(|| self.refusal(term, other, self.leader(), is_bound)));
         out.note(RaftEvent::Voted { term: current_term, candidate: from, granted, why });
 
@@ -170,6 +170,8 @@ impl<S: StateMachine> Server<S> {
         }
 
         let before = mem::replace(&mut self.role, Role::Follower { leader });
+        // Leaders and followers of a leader run no election timer. The other roles do, and keep it running
+        // unless a leader is now known.
         let mut election_is_armed = true;
         match before {
             Role::Leader(leadership) => {

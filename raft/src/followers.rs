@@ -160,12 +160,15 @@ impl Progress {
                 self.stalled = false;
             }
             self.next_index = self.next_index.max(index.next());
+            // The reply acknowledges every message that ends at or before `index`.
             while self.in_flight.pop_front_if(|(last, _)| *last <= index).is_some() {}
         }
     }
 
     /// Returns whether a conflict at this index answers a request that the leader has since moved on from.
     pub(crate) fn is_late_conflict(&self, prev_log_index: Index) -> bool {
+        // The entry has matched since, or `next_index` was already moved back to it, or the reply is not for
+        // the probe in flight.
         prev_log_index <= self.match_index
             || prev_log_index >= self.next_index
             || (self.probing && prev_log_index.next() != self.next_index)

@@ -59,6 +59,7 @@ impl<S: StateMachine> Server<S> {
             return;
         };
 
+        // A snapshot that ends before the log begins is useless: the entries after it are gone.
         progress.sending.take_if(|sending| sending.snapshot.index() < log.base());
         let sending = progress.sending.get_or_insert_with(|| {
             out.note(RaftEvent::OfferedSnapshot { term, follower, index: latest.index() });
@@ -161,6 +162,7 @@ impl<S: StateMachine> Server<S> {
             );
         }
 
+        // Only the next chunk in order is stored. Any other, or an empty one, just gets the progress report.
         if chunk.offset == self.log().received(&chunk.head) && !chunk.data.is_empty() {
             if end == chunk.head.bytes {
                 return self.install(from, chunk, out);

@@ -59,8 +59,8 @@ pub fn check<S: StateMachine>(nodes: Nodes<'_, impl AsServer<S>>) -> Checked {
 /// Both lead the same term.
 pub fn election_safety<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Checked {
     if a.is_leader() && b.is_leader() && a.current_term() == b.current_term() {
-        let story = format!("{} and {} both lead term {}", a.id(), b.id(), a.current_term());
-        return Err(Violation::new(name::ELECTION_SAFETY, story));
+        let message = format!("{} and {} both lead term {}", a.id(), b.id(), a.current_term());
+        return Err(Violation::new(name::ELECTION_SAFETY, message));
     }
     Ok(())
 }
@@ -74,8 +74,8 @@ pub fn leader_append_only<S: StateMachine>(before: &Server<S>, after: &Server<S>
         before.is_leader() && after.is_leader() && before.current_term() == after.current_term();
     let (base, up_to) = (later_base(before, after), before.log().last_index());
     if stayed_leader && after.log().slice(base, up_to) != before.log().slice(base, up_to) {
-        let story = format!("{} changed its log while it led term {}", after.id(), after.current_term());
-        return Err(Violation::new(name::LEADER_APPEND_ONLY, story));
+        let message = format!("{} changed its log while it led term {}", after.id(), after.current_term());
+        return Err(Violation::new(name::LEADER_APPEND_ONLY, message));
     }
     Ok(())
 }
@@ -96,12 +96,12 @@ pub fn log_matching<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Checked {
     for ((ours, theirs), position) in both.zip(base.next().0..) {
         if ours != theirs {
             let (ours, theirs) = (ours.label(), theirs.label());
-            let story = format!(
+            let message = format!(
                 "{} and {} agree on the term at index {last_same}, but differ at index {position}: {ours} and {theirs}",
                 a.id(),
                 b.id()
             );
-            return Err(Violation::new(name::LOG_MATCHING, story));
+            return Err(Violation::new(name::LOG_MATCHING, message));
         }
     }
     Ok(())
@@ -122,14 +122,14 @@ pub fn leader_completeness<S: StateMachine>(leader: &Server<S>, other: &Server<S
     let committed = other.log().slice(base, other.commit_index());
     for (entry, position) in committed.iter().zip(base.next().0..) {
         if leader.log().get(Index(position)) != Some(entry) {
-            let story = format!(
+            let message = format!(
                 "{} leads term {} without entry {position} of term {}, which {} knows to be committed",
                 leader.id(),
                 leader.current_term(),
                 entry.term,
                 other.id()
             );
-            return Err(Violation::new(name::LEADER_COMPLETENESS, story));
+            return Err(Violation::new(name::LEADER_COMPLETENESS, message));
         }
     }
     Ok(())
@@ -148,17 +148,17 @@ pub fn state_machine_safety<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Ch
     for ((ours, theirs), position) in applied.zip(base.next().0..) {
         if ours != theirs {
             let (ours, theirs) = (ours.label(), theirs.label());
-            let story =
+            let message =
                 format!("at index {position}, {} applied {ours} and {} applied {theirs}", a.id(), b.id());
-            return Err(Violation::new(name::STATE_MACHINE_SAFETY, story));
+            return Err(Violation::new(name::STATE_MACHINE_SAFETY, message));
         }
     }
 
     if a.last_applied() == b.last_applied() && (a.replicated(), &a.expiry) != (b.replicated(), &b.expiry) {
         let both = a.last_applied();
-        let story =
+        let message =
             format!("{} and {} applied the same {both} entries and differ in their states", a.id(), b.id());
-        return Err(Violation::new(name::STATE_MACHINE_SAFETY, story));
+        return Err(Violation::new(name::STATE_MACHINE_SAFETY, message));
     }
     Ok(())
 }

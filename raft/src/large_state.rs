@@ -170,11 +170,13 @@ impl<S: StateMachine> Server<S> {
         }
         self.follow(from, out);
 
+        // The log already covers the snapshot, so installing it could drop acknowledged entries.
         if index <= self.commit_index || self.log().has(head.last) {
             out.note(RaftEvent::IgnoredSnapshot { from, index, why: SnapshotRefusal::OlderThanTheLog });
             return self.send(from, reply(Outcome::Matched { index }), out);
         }
 
+        // Only the next piece in order is stored. Any other, or an empty one, just gets the progress report.
         if offset == self.log().received_in_pieces(head) && !piece.is_question() {
             if self.add_arriving(piece, out).is_none() {
                 return out.note(RaftEvent::IgnoredSnapshot { from, index, why: SnapshotRefusal::Damaged });

@@ -169,7 +169,7 @@ impl<S: StateMachine> Server<S> {
 impl<S: StateMachine> Server<S> {
     /// Reads the clock, unless leases are off: nothing else in Raft needs one.
     pub(crate) fn lease_clock(&self, out: &mut Effects<Self>) -> Option<Time> {
-        self.settings.lease_drift_ppm.map(|_| out.now())
+        if self.settings.lease_drift_ppm.is_some() { Some(out.now()) } else { None }
     }
 
     pub(crate) fn holds_lease(&self, out: &mut Effects<Self>) -> bool {
@@ -177,6 +177,7 @@ impl<S: StateMachine> Server<S> {
         let Some(now) = self.lease_clock(out) else { return false };
         let is_bound =
             |voter| leadership.followers.get(voter).is_some_and(|progress| now < progress.granted_until);
+        // The leader's own limit must not have passed, and a quorum must still be bound by its grants.
         !leadership.lease.is_renounced
             && now < leadership.lease.until
             && self.members.is_quorum(|voter| voter == self.id || is_bound(voter))

@@ -163,15 +163,16 @@ impl Members {
         has_majority(&self.voters) && (!self.is_joint() || has_majority(&self.outgoing))
     }
 
-    /// Returns the greatest index after `known` that a quorum stores, if there is one.
-    pub(crate) fn stored_by_quorum(&self, known: Index, stored: impl Fn(NodeId) -> Index) -> Option<Index> {
-        let mut greatest = known;
+    /// Returns the greatest index above `after` that a quorum stores, if there is one.
+    pub(crate) fn stored_by_quorum(&self, after: Index, stored: impl Fn(NodeId) -> Index) -> Option<Index> {
+        // The answer is the last stored index of some voter, so only those are tried.
+        let mut greatest = after;
         for index in self.voters.iter().chain(&self.outgoing).map(|&voter| stored(voter)) {
             if index > greatest && self.is_quorum(|voter| stored(voter) >= index) {
                 greatest = index;
             }
         }
-        (greatest > known).then_some(greatest)
+        (greatest > after).then_some(greatest)
     }
 
     /// Returns the first step from these members to the `wanted` ones: C_old,new. Learners are in no quorum,

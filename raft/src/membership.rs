@@ -192,19 +192,24 @@ impl<S: StateMachine> Server<S> {
 
     /// Advances the change as far as the stored and committed entries allow.
     pub(crate) fn continue_change(&mut self, out: &mut Effects<Self>) {
+        // Each step waits until the previous configuration is committed.
         while let Role::Leader(leadership) = &self.role
             && let Some(change) = &leadership.change
             && self.log().last_change() <= self.commit_index
         {
             match change.clone() {
                 Change::CatchingUp { .. } if self.laggard().is_some() => return,
+                // The new voters have caught up, so the change enters the log: as C_old,new if the voters
+                // differ.
                 Change::CatchingUp { caller, wanted, .. } => {
                     out.cancel_timer(Timer::CatchUp);
                     self.append_members(self.members.towards(&wanted, caller), Some(caller), out);
                 }
+                // C_old,new is committed, so C_new follows.
                 Change::InLog { caller } if self.members.is_joint() => {
                     self.append_members(self.members.without_outgoing(), caller, out);
                 }
+                // C_new is committed.
                 Change::InLog { caller } => self.finish_change(caller, out),
             }
         }

@@ -5,17 +5,18 @@
 //! attempt is a *campaign*. The answers are counted as votes are, and a quorum of them starts the election.
 //!
 //! ```text
-//!                  no word from the leader          election timeout
-//!    ┌── Follower ───────────────────────▶ Follower ────────────────▶ PreCandidate ◀─┐ election
-//!    │  of a leader                       no leader                        │         │ timeout
-//!    │      ▲                                 ▲                            │ quorum  │
-//!    │      │ AppendEntries of this term      │ later term,                │ would   │
-//!    │      └─────────── from any ────────────┤ vote granted               ▼         │
-//!    │                                        └── from any ◀────────── Candidate ────┘
-//!    │                                            ▲                       │ quorum voted
-//!    └────────────────────────────────────────────┴────── Leader ◀────────┘
-//!                                   later term, or no quorum heard
+//!   Follower of a leader ──▶ Follower without one ──▶ PreCandidate ──▶ Candidate ──▶ Leader
 //! ```
+//!
+//! | from | on | to |
+//! |---|---|---|
+//! | follower of a leader | silence for the shortest election timeout | follower without a leader |
+//! | follower without a leader, pre-candidate, candidate | the election timeout | pre-candidate |
+//! | pre-candidate | pre-votes of a quorum | candidate |
+//! | candidate | votes of a quorum | leader |
+//! | leader | silence of its quorum | follower without a leader |
+//! | any | a later term, or granting a vote | follower without a leader |
+//! | any but leader | AppendEntries of the current term | follower of the sender |
 //!
 //! The election timeout has two parts. A server must not help to replace a leader that it heard from within
 //! the *shortest* timeout, and it has no clock that says how long ago that was. So one timer runs for the
@@ -84,13 +85,14 @@ impl<S: StateMachine> Server<S> {
         out: &mut Effects<Self>,
     ) {
         // A restarted leader may get the pre-votes of servers that still follow it.
-        let hears_another_leader = self.leader().is_some_and(|leader| leader != from);
+        let other_leader = self.leader().filter(|leader| *leader != from);
         let is_bound = self.is_bound_by_lease(out);
-        let granted =
-            term == self.current_term() && !hears_another_leader && !is_bound && self.is_up_to_date(last_log);
+        let granted = term == self.current_term()
+            && other_leader.is_none()
+            && !is_bound
+            && self.is_up_to_date(last_log);
 
-        let leader = self.leader().filter(|_| hears_another_leader);
-        let why = Why((!granted).then(|| self.refusal(term, None, leader, is_bound)));
+        let why = Why((!granted).then(|| self.refusal(term, None, other_leader, is_bound)));
         out.note(RaftEvent::PreVoted { term: self.current_term(), candidate: from, granted, why });
         self.send(from, Body::pre_vote_reply(campaign, granted), out);
     }

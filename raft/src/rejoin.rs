@@ -17,7 +17,7 @@
 //! 4. The server never *leads* a term twice. Had it won a term with the old disk, no leader of an earlier
 //!    term could commit the floor. So the term is enough to tie a reply to a leadership.
 //!
-//! The floor also names the new disk, in case the old one is not lost after all (`fencing.rs`).
+//! The floor also names the new disk, so that the old one is fenced off if it boots again (`fencing.rs`).
 //!
 //! Deviation: the dissertation (§3.8) has such a server come back under a new name, by a change of members.
 //! That works here too.

@@ -117,8 +117,8 @@ impl Settings {
             return Err(SettingsError::HeartbeatWithoutPause);
         }
 
-        let mut known: BTreeSet<_> = self.members.iter().collect();
-        if let Some(spare) = self.spares.iter().find(|spare| !known.insert(spare)) {
+        let mut listed: BTreeSet<_> = self.members.iter().collect();
+        if let Some(spare) = self.spares.iter().find(|spare| !listed.insert(spare)) {
             return Err(SettingsError::SpareTwice(*spare));
         }
 
@@ -138,6 +138,7 @@ impl Settings {
         }
 
         match self.lease() {
+            // Such a lease would expire before the next heartbeat could renew it.
             Some(lease) if lease <= self.heartbeat_interval => Err(SettingsError::LeaseTooShort(lease)),
             _ => Ok(()),
         }

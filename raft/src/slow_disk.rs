@@ -114,11 +114,14 @@ impl<S: StateMachine> Server<S> {
 
         out.note(RaftEvent::Stored { term, index });
         disk.stored = index;
+        // The disk has made progress, so the detection of a hanging disk starts over.
         disk.stalled = false;
         disk.late_checks = 0;
         disk.checks_behind = 0;
         while disk.in_flight.pop_front_if(|asked| *asked <= index).is_some() {}
 
+        // The leader's own copy counts towards a quorum now, which may commit entries and unblock waiting
+        // work.
         self.ask_own_disk(out);
         self.advance_commit_index(out);
         self.answer_reads(out);

@@ -124,6 +124,7 @@ impl<S: StateMachine> Server<S> {
     }
 
     fn is_snapshot_due(&self) -> bool {
+        // A requested compaction is due whatever the sizes are, once there is something new to snapshot.
         if self.log().base() < self.requested_base() {
             return self.log().snapshot_index() < self.last_applied && !self.is_cutting();
         }
@@ -200,12 +201,15 @@ impl<S: StateMachine> Server<S> {
         let base = self.log().base();
         let last_snapshot = self.log().snapshot_index();
         let applied = self.last_applied;
+        // This is the allowance derived above, 2n + 2 snapshots for n messages in flight. It is scaled up for
+        // snapshots in pieces, which are taken more often.
         let patience =
             self.settings.max_appends_in_flight.saturating_add(1).saturating_mul(2 * self.snapshot_rate());
         let Role::Leader(leadership) = &mut self.role else { return applied };
 
         let mut needed = applied;
         for Progress { sending, match_index, lag, .. } in leadership.followers.iter_mut() {
+            // A follower that is being sent a snapshot will need the entries after that snapshot.
             let will_have = sending.as_ref().map_or(*match_index, |sending| sending.snapshot.index());
             // Backlogs compare as pairs, so needing a snapshot is worse than lacking any number of entries.
             let backlog = (sending.is_some(), applied.0.saturating_sub(will_have.0));
@@ -224,7 +228,9 @@ impl<S: StateMachine> Server<S> {
                 lag.snapshots_without_gain += 1;
             }
 
-            let may_catch_up = lag.snapshots_without_gain < lag.transfer.map_or(1, |_| patience);
+            // Only a follower that has begun a transfer may go several snapshots without gain.
+            let limit = if lag.transfer.is_some() { patience } else { 1 };
+            let may_catch_up = lag.snapshots_without_gain < limit;
             if is_close || (may_catch_up && will_have >= base) {
                 needed = needed.min(will_have);
             }

@@ -21,12 +21,15 @@ impl<S: StateMachine> Server<S> {
         let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, self.leader()) };
 
         if to == self.id {
+            // The target already leads. This is also how a redirected client learns that its transfer is
+            // done.
             out.reply(from, Response::LeadershipTransferred);
         } else if !self.members.votes(to) {
             self.deny(from, Denial::NotAVoter(to), out);
         } else if leadership.change.is_some() || leadership.transfer.is_some_and(|other| other != transfer) {
             self.deny(from, Denial::ChangeUnderWay, out);
         } else if leadership.transfer.replace(transfer).is_none() {
+            // The transfer is new. A retry of the one in progress skips this, and keeps its deadline.
             out.note(RaftEvent::BeganTransfer { term, to });
             let timeout = self.settings.election_timeout.end.saturating_mul(2);
             out.set_timer(Timer::Transfer, timeout..timeout);

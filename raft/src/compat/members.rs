@@ -33,7 +33,8 @@ impl Serialize for Members {
             calls.push(ADDRESSES_FOLLOW);
         }
 
-        let mut fields = serializer.serialize_struct("Members", 4 + usize::from(has_addresses))?;
+        let field_count = if has_addresses { 5 } else { 4 };
+        let mut fields = serializer.serialize_struct("Members", field_count)?;
         fields.serialize_field("voters", &self.voters)?;
         fields.serialize_field("outgoing", &self.outgoing)?;
         fields.serialize_field("learners", &self.learners)?;
@@ -54,12 +55,13 @@ fn disks_as_calls(disks: &Disks) -> Vec<(ClientId, u64)> {
 /// then asks to be named again.
 fn take_disks(calls: &mut Vec<(ClientId, u64)>) -> Vec<(NodeId, DiskId)> {
     let end = calls.iter().rposition(|call| *call == DISK_PRECEDES).map_or(0, |last| last + 1);
-    let taken: Vec<_> = calls.drain(..end).collect();
+    let encoded: Vec<_> = calls.drain(..end).collect();
     let decode = |triple: &[(ClientId, u64)]| {
         let ((_, node), (_, disk)) = (triple[0], triple[1]);
         (NodeId(node as u32), unpack(disk))
     };
-    taken.rchunks_exact(3).rev().map(decode).collect()
+    // Grouping from the end skips an incomplete first disk.
+    encoded.rchunks_exact(3).rev().map(decode).collect()
 }
 
 impl<'de> Deserialize<'de> for Members {

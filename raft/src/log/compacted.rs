@@ -101,6 +101,7 @@ impl<C: Data> Log<C> {
     /// Compacts the log to the snapshot that these pieces complete.
     pub(crate) fn complete(&mut self, rest: &[SnapshotPiece<C>], base: Index) -> Option<Garbage> {
         let first = rest.first()?;
+        // The pieces must be the whole snapshot, or continue exactly where the received ones end.
         let arrived = match first.offset {
             0 => Vec::new(),
             offset if offset == self.received_in_pieces(&first.head) => mem::take(&mut self.pieces.arriving),

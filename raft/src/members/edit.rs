@@ -57,6 +57,7 @@ impl MembersEdit {
             return Err(Denial::NotAMember(*absent));
         }
 
+        // A member that the edit does not name keeps its role, unless the edit removes all others.
         let stays = |member: &&NodeId| !self.remove_others && self.named().all(|named| named != **member);
         let voters: Vec<_> = present.voters.iter().filter(stays).chain(&self.voters).copied().collect();
         let learners: Vec<_> = present.learners.iter().filter(stays).chain(&self.learners).copied().collect();

@@ -1,8 +1,8 @@
 //! Serializes requests and responses.
 //!
 //! In a readable format a command or an output stands alone, so that the traces of [`Raft`](crate::Raft) and
-//! of [`Server`](crate::Server) are alike. `#[serde(untagged)]` would write the same, but it reads back
-//! neither a map whose keys are numbers nor anything in a binary format.
+//! of [`Server`](crate::Server) have the same form. `#[serde(untagged)]` would write the same, but it reads
+//! back neither a map whose keys are numbers nor anything in a binary format.
 use alloc::{boxed::Box, vec::Vec};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};

@@ -73,10 +73,6 @@ pub struct Raft;
 
 /// A server whose state machine is the key–value store.
 pub type RaftNode = synod_raft::Raft<Store>;
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RaftNode`")]
-pub type Server = RaftNode;
 
 impl Algorithm for Raft {
     type Node = RaftNode;
@@ -194,3 +190,8 @@ pub fn renamed<C>(message: &RaftMessage<C>) -> &'static [(&'static str, &'static
 impl Replicates for Raft {
     const VICTIMS: &'static [(&'static str, Victim)] = &[("the leader", Victim::Favourite)];
 }
+
+/// The name of this type in version 0.1.0.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `RaftNode`")]
+pub type Server = RaftNode;

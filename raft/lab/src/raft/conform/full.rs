@@ -63,7 +63,7 @@ impl Conforms for FullRaft {
     fn constants(settings: &Settings, nodes: u32) -> Vec<(&'static str, Json)> {
         let features = [
             settings.send_early.then_some("early"),
-            settings.lease_drift_ppm.map(|_| "leases"),
+            settings.lease_drift_ppm.is_some().then_some("leases"),
             settings.follower_reads.then_some("follower-reads"),
         ];
         vec![
@@ -145,10 +145,12 @@ fn with_message(mut action: Json, step: &NodeStep<'_, FullNode>) -> Json {
 fn with_admissions(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
     let mut joins = BTreeMap::new();
     for (_, action) in &mut actions {
+        // An action with a floor appends an admission. Its request is remembered by term and index.
         if let Some(floor) = action["floor"].as_u64() {
             joins.insert((action["term"].as_u64(), floor), action["m"].clone());
         }
 
+        // The entries at those positions in later messages are rewritten to the spec's form.
         let Some(prev) = action["m"]["prev"].as_u64() else { continue };
         for (index, entry) in (prev + 1..).zip(action["m"]["entries"].as_array_mut().into_iter().flatten()) {
             if let Some(disks) = entry.as_object_mut().and_then(|fields| fields.remove("disks"))
