@@ -88,8 +88,8 @@ impl Config {
 
     /// Returns the participants of a transaction, in ascending order; `None` if it names an unknown key.
     pub fn participants(&self, transaction: &Transaction) -> Option<Vec<NodeId>> {
-        let known = |op: &MicroOp| (op.key().0 < self.keys).then(|| self.owner(op.key()));
-        let mut participants: Vec<NodeId> = transaction.0.iter().map(known).collect::<Option<_>>()?;
+        let owner_of = |op: &MicroOp| (op.key().0 < self.keys).then(|| self.owner(op.key()));
+        let mut participants: Vec<NodeId> = transaction.0.iter().map(owner_of).collect::<Option<_>>()?;
         participants.sort_unstable();
         participants.dedup();
         Some(participants)

@@ -69,6 +69,7 @@ pub fn locks_are_kept<N: Protocol>(node: &N) -> Checked {
     let prepared: Vec<(TxnId, &Branch)> =
         node.branches().prepared().map(|(txn, branch)| (txn, &**branch)).collect();
 
+    // No two prepared transactions may have conflicting operations.
     for (index, (txn, branch)) in prepared.iter().enumerate() {
         for (other, other_branch) in &prepared[..index] {
             let clash =
@@ -80,6 +81,7 @@ pub fn locks_are_kept<N: Protocol>(node: &N) -> Checked {
         }
     }
 
+    // The lock table must equal the one that a restart would rebuild from the prepared branches.
     if *node.locks() != Locks::of(node.branches()) {
         let names: Vec<String> = prepared.iter().map(|(txn, _)| txn.to_string()).collect();
         let message = if names.is_empty() {

@@ -49,11 +49,13 @@ pub(crate) fn committed<'a>(
     transaction: &Transaction,
     reads_of: impl Fn(NodeId) -> Option<&'a [List]>,
 ) -> Response {
-    let mut taken: BTreeMap<NodeId, usize> = BTreeMap::new();
+    // Each participant returns its reads in the order of its own operations, so one cursor for each is
+    // enough.
+    let mut next_read: BTreeMap<NodeId, usize> = BTreeMap::new();
     let mut reads = Vec::new();
     for op in transaction.0.iter().filter(|op| matches!(op, MicroOp::Read { .. })) {
         let owner = config.owner(op.key());
-        let index = taken.entry(owner).or_default();
+        let index = next_read.entry(owner).or_default();
         let read = reads_of(owner).and_then(|lists| lists.get(*index));
         reads.push(read.cloned().unwrap_or_default());
         *index += 1;

@@ -116,11 +116,13 @@ impl Branches {
         }
     }
 
+    /// Records how a transaction ended, unless a later one of its client has already ended here.
     fn close(&mut self, txn: TxnId, close: Close) {
         let (latest, latest_close) = self.closed.entry(txn.client).or_insert((txn, close));
         if *latest == txn {
             *latest_close = close;
         } else if txn.outdates(*latest) {
+            // A later call or run replaces all outcomes that are kept for this client.
             *latest = txn;
             *latest_close = close;
             let gone: Vec<TxnId> = self.rivals.range(txn.of_client()).map(|(rival, _)| *rival).collect();
@@ -128,6 +130,7 @@ impl Branches {
                 self.rivals.remove(&rival);
             }
         } else if latest.is_rival_of(txn) && !latest.outdates(txn) {
+            // Both have the same call number and neither outdates the other, so both outcomes are kept.
             self.rivals.insert(txn, close);
         }
     }
@@ -181,6 +184,8 @@ impl Branches {
         for (index, op) in branch.ops.iter().enumerate() {
             let MicroOp::Read { key } = op else { continue };
             let mut list = self.lists.get(key).cloned().unwrap_or_default();
+
+            // A read sees the earlier appends of its own transaction, which are not in the store yet.
             for earlier in &branch.ops[..index] {
                 if let MicroOp::Append { key: to, value } = earlier
                     && to == key
@@ -238,6 +243,7 @@ impl Locks {
     pub fn take(&mut self, txn: TxnId, ops: &[MicroOp]) {
         for op in ops {
             let lock = self.0.entry(op.key()).or_insert_with(|| Lock::Shared(BTreeSet::new()));
+            // A write upgrades the lock. A read leaves an exclusive lock as it is.
             if !op.is_read() {
                 *lock = Lock::Exclusive(txn);
             } else if let Lock::Shared(readers) = lock {

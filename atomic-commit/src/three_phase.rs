@@ -64,7 +64,7 @@ pub struct ThreePhase {
     pub(crate) id: NodeId,
     pub(crate) config: Config,
     pub(crate) persistent: Stable<Persistent>,
-    /// As a coordinator: transactions of this life that are not decided.
+    /// As a coordinator: the undecided transactions that were begun since the last boot.
     pub(crate) leading: BTreeMap<TxnId, Leading>,
     /// As a coordinator: the clients that wait for an answer.
     pub(crate) callers: BTreeMap<TxnId, Caller>,
@@ -74,7 +74,7 @@ pub struct ThreePhase {
     pub(crate) held_back: HeldBack,
     /// The answers of other nodes about transactions that this node took over, or asks about after a crash.
     pub(crate) asking: BTreeMap<TxnId, Asking>,
-    /// Undecided transactions of earlier lives: in these, this node counts as failed.
+    /// The undecided transactions from before the last boot. In these, this node counts as failed.
     pub(crate) recovered: BTreeSet<TxnId>,
     /// As a participant: the locks of its prepared transactions.
     pub(crate) locks: Locks,
@@ -107,29 +107,34 @@ impl Node for ThreePhase {
     type Durable = Persistent;
     type View = View;
 
-    /// Transactions that are undecided here are left to those that take part in them and stayed up. If none
-    /// did, they are decided when all that take part are back.
+    /// Recovers from the disk. A transaction that is undecided here is left to its nodes that stayed up. If
+    /// none did, it is decided when all its nodes have restarted.
     ///
     /// Spec: ThreePhase!Restart, ThreePhase!Crash
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {
         config.must_admit(id);
+        // Three-phase commit never runs a call twice, so it needs no incarnation number, and reports 0.
         out.note(CommitEvent::Restarted { life: 0 });
 
+        // The transactions that this node began as a coordinator, with and without a decision on disk.
         let begun = durable.begun.iter().map(|(txn, begun)| (*txn, begun));
         let (decided, undecided): (BTreeMap<TxnId, &Begun>, BTreeMap<TxnId, &Begun>) =
             begun.partition(|(_, begun)| begun.decision.is_some());
-        let promised = durable.branches.prepared().map(|(txn, _)| txn);
-        let recovered: BTreeSet<TxnId> = undecided.into_keys().chain(promised).collect();
+
+        // The others may have decided while this node was down. So it asks about each transaction that it
+        // left undecided as a coordinator, or prepared as a participant.
+        let prepared = durable.branches.prepared().map(|(txn, _)| txn);
+        let recovered: BTreeSet<TxnId> = undecided.into_keys().chain(prepared).collect();
         for txn in &recovered {
             out.set_timer(Timer::Doubt(*txn), Duration::ZERO..config.patience);
         }
 
         // Acknowledgements are not durable, so each decision goes to all its participants again.
-        for txn in decided.keys() {
-            out.set_timer(Timer::Resend(*txn), Duration::ZERO..config.resend);
+        let mut unacknowledged = BTreeMap::new();
+        for (txn, begun) in decided {
+            out.set_timer(Timer::Resend(txn), Duration::ZERO..config.resend);
+            unacknowledged.insert(txn, begun.participants.iter().copied().collect());
         }
-        let unacknowledged =
-            decided.iter().map(|(txn, begun)| (*txn, begun.participants.iter().copied().collect())).collect();
 
         ThreePhase {
             id,
@@ -180,6 +185,7 @@ impl Node for ThreePhase {
 
     fn view(&self) -> View {
         View {
+            // Only two-phase commit counts its boots.
             life: 0,
             open: self.leading.len() as u32,
             unacknowledged: self.unacknowledged.len() as u32,

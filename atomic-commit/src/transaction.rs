@@ -70,8 +70,8 @@ pub struct TxnId {
 
 impl TxnId {
     /// Returns the whole id as text, such as `1-7-3`, for a database or a file name. The text has at most 42
-    /// digits and hyphens, and is the same in every release. `Display` is shorter, and may print different
-    /// ids alike.
+    /// digits and hyphens, and is the same in every release. `Display` is shorter, and may print the same
+    /// text for different ids.
     pub fn to_name(self) -> String {
         format!("{}-{}-{}", self.client.0, self.number, self.run.0)
     }

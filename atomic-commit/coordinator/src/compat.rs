@@ -1,4 +1,4 @@
-//! Turns a log of release `80bb256` into ledgers. Such a log has the records of one `Manager` for each
+//! Turns a log of release 0.1.1c into ledgers. Such a log has the records of one `Manager` for each
 //! resource.
 //!
 //! All those logs gave out the same names. So a ledger gets only the transactions that its resource may still

@@ -55,7 +55,7 @@ mod compat;
 pub struct Coordinator<R: Resource> {
     members: Vec<Member<R>>,
     store: Store<R::Output, R::Refusal>,
-    /// The incarnation number is random, because two copies of a folder would count alike.
+    /// The incarnation number is random, because a counter would repeat in two copies of a folder.
     run: Run,
     /// This flag stays set after a panic or a failed write, when the state of the resources or of the log is
     /// unknown.
@@ -118,7 +118,7 @@ impl<R: Resource> Coordinator<R> {
         self.guarded(|coordinator| {
             let mut errors = Vec::new();
             for index in 0..coordinator.members.len() {
-                errors.extend(coordinator.settle(index).err());
+                errors.extend(coordinator.recover_member(index).err());
             }
 
             // A resource that is merely down must not hide one that needs an operator.
@@ -134,7 +134,7 @@ impl<R: Resource> Coordinator<R> {
     /// written.
     pub fn accept_loss(&mut self, name: &str) -> Result<(), Error<R::Error>> {
         let index = self.index(name)?;
-        self.guarded(|coordinator| match coordinator.settle(index) {
+        self.guarded(|coordinator| match coordinator.recover_member(index) {
             Err(Error::LostCommit { name, .. }) => coordinator.store.write(vec![Change::LossAccepted(name)]),
             other => other,
         })
@@ -167,7 +167,7 @@ impl<R: Resource> Coordinator<R> {
         parts: &BTreeMap<usize, R::Work>,
     ) -> Result<OutcomeOf<R, String>, Error<R::Error>> {
         let txn = TxnId { client: self.store.client, number: self.next_number(), run: self.run };
-        if let Err(error) = parts.keys().try_for_each(|&index| self.settle(index)) {
+        if let Err(error) = parts.keys().try_for_each(|&index| self.recover_member(index)) {
             self.store.write(vec![Change::Latest(txn.number, Outcome::Aborted(BTreeMap::new()))])?;
             return Err(error);
         }
@@ -224,7 +224,7 @@ impl<R: Resource> Coordinator<R> {
     fn index(&self, name: &str) -> Result<usize, Error<R::Error>> {
         let names = &self.store.state.names;
         let unknown = || Error::Names(format!("no resource is named {name:?}; use one of {names:?}"));
-        names.iter().position(|known| known == name).ok_or_else(unknown)
+        names.iter().position(|other| other == name).ok_or_else(unknown)
     }
 }
 

@@ -10,20 +10,21 @@ pub(crate) struct Member<R> {
     pub(crate) resource: R,
     /// Whether the resource has passed recovery, and has not failed since. Only then does it get new
     /// transactions.
-    pub(crate) is_settled: bool,
+    pub(crate) is_recovered: bool,
 }
 
 impl<R: Resource> Member<R> {
     fn new(name: String, resource: R) -> Self {
-        Member { name, resource, is_settled: false }
+        Member { name, resource, is_recovered: false }
     }
 
+    /// Calls the resource. After an error its state is unknown, so it must be recovered again.
     pub(crate) fn call<T>(
         &mut self,
         call: impl FnOnce(&mut R) -> Result<T, R::Error>,
     ) -> Result<T, Error<R::Error>> {
         call(&mut self.resource).map_err(|error| {
-            self.is_settled = false;
+            self.is_recovered = false;
             Error::Resource { name: self.name.clone(), error }
         })
     }
@@ -54,7 +55,7 @@ pub(crate) fn by_name<T, E>(
 /// Puts the resources that the log knows first, so that their order of locking never changes.
 pub(crate) fn in_order_of_log<R: Resource<Error = E>, E>(
     folder: &Path,
-    known: &[String],
+    names_in_log: &[String],
     mut resources: BTreeMap<String, R>,
 ) -> Result<Vec<Member<R>>, Error<E>> {
     if resources.is_empty() {
@@ -62,7 +63,7 @@ pub(crate) fn in_order_of_log<R: Resource<Error = E>, E>(
     }
 
     let mut ordered = Vec::new();
-    for name in known {
+    for name in names_in_log {
         let resource = resources.remove(name).ok_or_else(|| {
             Error::Names(format!(
                 "the log in {} needs the resource {name:?}; to remove or rename one, let `recover` succeed, and then use a new folder",

@@ -13,14 +13,15 @@ use synod_atomic_commit::Decision;
 use crate::{Coordinator, Error, Resource, TxnId};
 
 impl<R: Resource> Coordinator<R> {
-    /// Finishes what a resource has prepared, and checks that it has lost no commit. A settled resource is
-    /// not called.
-    pub(crate) fn settle(&mut self, index: usize) -> Result<(), Error<R::Error>> {
-        if self.members[index].is_settled {
+    /// Finishes what a resource has prepared, and checks that it has lost no commit. A resource that is
+    /// already recovered is not called.
+    pub(crate) fn recover_member(&mut self, index: usize) -> Result<(), Error<R::Error>> {
+        if self.members[index].is_recovered {
             return Ok(());
         }
         let name = self.members[index].name.clone();
 
+        // Finish the prepared transactions of this log. One that the ledger lacks is left to an operator.
         let mut prepared = BTreeSet::from_iter(self.members[index].call(R::in_doubt)?);
         prepared.retain(|txn| self.store.may_have_named(*txn));
         let mut unknown = Vec::new();
@@ -34,17 +35,20 @@ impl<R: Resource> Coordinator<R> {
             return Err(Error::InDoubt { name, txns: unknown });
         }
 
+        // A resource that denies its latest commit has lost data, for example in a failover.
         if let Some(txn) = self.store.state.ledgers.get(&name).and_then(|ledger| ledger.last_commit)
             && self.members[index].call(|resource| resource.has_committed(txn))? == Some(false)
         {
             return Err(Error::LostCommit { name, txn });
         }
-        self.members[index].is_settled = true;
+        self.members[index].is_recovered = true;
         Ok(())
     }
 
+    /// Returns the decision that is safe to send to the resource, or `None` if the log cannot tell.
     fn proven_decision(&mut self, index: usize, txn: TxnId) -> Option<Decision> {
         let entry = self.store.state.entry(&self.members[index].name, txn)?;
+        // A commit is logged before any resource is told, so a transaction without a decision can be aborted.
         if entry.decision.is_none() && !self.is_committed_elsewhere(index, txn) {
             return Some(Decision::Abort);
         }
@@ -62,9 +66,9 @@ impl<R: Resource> Coordinator<R> {
                 continue;
             }
 
-            // `in_doubt` may reconnect. At a settled resource, that would hide a failover from the check for
-            // lost commits.
-            if !member.is_settled && member.call(R::in_doubt).is_err() {
+            // `in_doubt` may reconnect. At a recovered resource, that would hide a failover from the check
+            // for lost commits.
+            if !member.is_recovered && member.call(R::in_doubt).is_err() {
                 continue;
             }
             let answer = member.call(|resource| resource.has_committed(txn));

@@ -66,10 +66,12 @@ impl PaxosCommit {
         not_over: Option<u64>,
         out: &mut Effects<Self>,
     ) {
+        // Only a ballot's leader asks for promises, and ballot 0 has no phase 1.
         if ballot.leader != Some(from) || ballot.round == 0 {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
 
+        // For an outdated transaction, the leader must first confirm that it is not over (points 1 to 3).
         let taken_up = self.persistent.taken_up;
         let never_had_any = || (not_over == Some(taken_up)).then(Ballots::default);
         let Some(ballots) = self.ballots(txn).or_else(never_had_any) else {
@@ -77,9 +79,11 @@ impl PaxosCommit {
             return self.send(from, txn, Body::Outdated { taken_up }, out);
         };
 
+        // A later ballot was promised. The leader is told which one, so that its next ballot can be higher.
         if ballots.promised > ballot {
             return self.send(from, txn, Body::Promised { ballot: ballots.promised }, out);
         }
+        // The request is a duplicate, or was overtaken by the proposal of its ballot.
         if ballots.promised == ballot {
             return out.note(CommitEvent::IgnoredStale { txn });
         }
@@ -145,7 +149,7 @@ impl PaxosCommit {
 pub(crate) fn latest(answers: impl IntoIterator<Item = BTreeMap<NodeId, (Ballot, Vote)>>) -> Votes {
     let mut latest: BTreeMap<NodeId, (Ballot, Vote)> = BTreeMap::new();
     for (of, (ballot, vote)) in answers.into_iter().flatten() {
-        if latest.get(&of).is_none_or(|(known, _)| *known < ballot) {
+        if latest.get(&of).is_none_or(|(highest, _)| *highest < ballot) {
             latest.insert(of, (ballot, vote));
         }
     }

@@ -89,8 +89,9 @@ impl PaxosCommit {
             return self.answer(txn, out);
         }
 
-        let is_another = !self.knows(txn) && self.knows_rival(txn);
-        if is_another || self.persistent.is_outdated(txn) {
+        // A rival of a transaction that this node knows, or an outdated call, is not begun and gets no reply.
+        let is_rival = !self.knows(txn) && self.knows_rival(txn);
+        if is_rival || self.persistent.is_outdated(txn) {
             return out.note(CommitEvent::SawCallAgain { txn });
         }
 
@@ -116,6 +117,7 @@ impl PaxosCommit {
             self.send(participant, txn, Body::Prepare(Arc::new(branch)), out);
         }
 
+        // Ballot 0 needs no phase 1, so the leader at once waits for the acceptors to report the votes.
         let leading = Leading {
             participants,
             transaction: Some(transaction.clone()),
@@ -148,7 +150,7 @@ impl PaxosCommit {
 
         // In one ballot, only one vote of each participant can be accepted.
         let is_well_formed = |(of, vote): (&NodeId, &Vote)| {
-            leading.participants.contains(of) && accepted.get(of).is_none_or(|(known, _)| known == vote)
+            leading.participants.contains(of) && accepted.get(of).is_none_or(|(earlier, _)| earlier == vote)
         };
         if !votes.iter().all(is_well_formed) {
             return out.note(CommitEvent::IgnoredNonsense { from });
@@ -198,6 +200,7 @@ impl PaxosCommit {
             Vote::Prepared { reads } => Some(reads.as_slice()),
             Vote::Aborted => None,
         };
+        // An abort keeps no votes. The votes of a commit carry the values that the participants have read.
         let response = if votes.is_empty() {
             Response::Aborted { why: Why::NotUnanimous }
         } else {
@@ -275,6 +278,7 @@ impl PaxosCommit {
         out.note(CommitEvent::InDoubt { txn });
         out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
 
+        // If this node already leads the transaction, its own timers continue the work.
         if let Entry::Vacant(vacant) = self.leading.entry(txn) {
             vacant.insert(Leading {
                 participants,
@@ -377,6 +381,7 @@ impl PaxosCommit {
             return;
         }
 
+        // A vote that may have been chosen is proposed again. Every other instance gets `Aborted`.
         let mut votes = latest(core::mem::take(promises).into_values());
         votes.retain(|of, _| leading.participants.contains(of));
         for &participant in leading.participants.iter() {
@@ -411,6 +416,8 @@ impl PaxosCommit {
         let Some(leading) = self.leading.get(&txn).filter(|leading| !leading.is_decided()) else {
             return out.note(CommitEvent::IgnoredStale { txn });
         };
+
+        // Only a prepared participant knows that the transaction is not over.
         if self.persistent.branches.branch(txn).is_none() {
             return self.stop_leading(txn, out);
         }

@@ -2,8 +2,8 @@
 //!
 //! An acceptor gets rid of a transaction in three stages:
 //!
-//! 1. It is *over* when every participant has the decision. [`Record::Forgotten`] only notes that, because
-//!    the client may still ask.
+//! 1. It is *over* when every participant has the decision. Despite its name, [`Record::Forgotten`] records
+//!    this stage: the votes stay, because the client may still retry the call.
 //! 2. It is *forgotten* when the acceptor also knows a later call of that client. Only the call's number
 //!    remains.
 //! 3. Every call up to that number without state is then *outdated*: the acceptor cannot tell whether it has
@@ -19,8 +19,8 @@ use crate::{
     store::BranchRecord,
 };
 
-/// A node's durable state, as a participant and as an acceptor. Leaders need no other: as acceptors they have
-/// promised every ballot that they began.
+/// A node's durable state, as a participant and as an acceptor. A leader needs no durable state of its own,
+/// because as an acceptor it has promised every ballot that it began.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Persistent {
     /// As a participant: its data, and the transactions that it has voted on.
@@ -31,8 +31,8 @@ pub struct Persistent {
     /// `ballots` and has no higher number was forgotten, or was never heard of here: it is
     /// [outdated](Self::is_outdated).
     pub forgotten: BTreeMap<ClientId, u64>,
-    /// As an acceptor: how often it took part in an outdated transaction after all, because a prepared
-    /// participant said that it is not over.
+    /// As an acceptor: how often it has created state for an outdated transaction, because a prepared
+    /// participant said that the transaction is not over.
     pub taken_up: u64,
 }
 
@@ -70,8 +70,8 @@ pub enum Record {
         /// The value of each participant's instance of Paxos.
         votes: Votes,
     },
-    /// Marks a transaction as over. Its promise and votes are dropped once the acceptor knows a later call of
-    /// the client.
+    /// Marks a transaction as *over*, which is the stage before it is forgotten. Its promise and votes are
+    /// dropped only once the acceptor knows a later call of the client.
     Forgotten {
         /// The transaction concerned.
         txn: TxnId,
@@ -89,6 +89,7 @@ impl Durable for Persistent {
                 self.forget_earlier(*txn);
             }
             Record::Accepted { txn, ballot, votes } => {
+                // Accepting in a ballot implies a promise of that ballot.
                 let ballots = self.take_part(*txn);
                 ballots.promised = *ballot;
                 let votes = votes.iter().map(|(of, vote)| (*of, (*ballot, vote.clone())));
@@ -97,6 +98,7 @@ impl Durable for Persistent {
             }
             Record::Forgotten { txn } => {
                 self.take_part(*txn).is_over = true;
+                // If a later call of the client is already here, this transaction is forgotten at once.
                 let latest = self.of_client(*txn).next_back().map_or(*txn, |(latest, _)| *latest);
                 self.forget_earlier(latest);
             }
@@ -115,7 +117,9 @@ impl Persistent {
     /// Returns the acceptor's state for a transaction, and creates it if needed. That counts in `taken_up` if
     /// the transaction was outdated.
     fn take_part(&mut self, txn: TxnId) -> &mut Ballots {
-        self.taken_up += u64::from(self.is_outdated(txn));
+        if self.is_outdated(txn) {
+            self.taken_up += 1;
+        }
         self.ballots.entry(txn).or_default()
     }
 

@@ -73,6 +73,7 @@ impl Tally {
         decision: Decision,
         participants: &[NodeId],
     ) -> Checked {
+        // Two- and three-phase commit have no acceptors, and so no chosen votes.
         if leader.acceptor().is_none() {
             return Ok(());
         }

@@ -324,10 +324,13 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
         for txn in BTreeSet::from_iter(self.resource.in_doubt()?) {
             let is_latest_commit = self.node.branches().past(txn) == Past::Closed(Close::Committed);
             if is_latest_commit || self.deferred_commits.contains(&txn) {
+                // The log has the commit, but the resource has not carried it out.
                 self.resource.commit(txn)?;
             } else if self.node.branches().branch(txn).is_some() {
+                // This node voted yes and has no decision, so the transaction must stay prepared.
                 undecided.insert(txn);
             } else {
+                // The transaction has aborted, or its yes vote never reached the log.
                 self.resource.abort(txn)?;
             }
         }

@@ -49,12 +49,14 @@ impl ThreePhase {
             return out.redirect(from, Some(self.config.home(client)));
         }
 
+        // A retry never begins a second transaction.
         match self.persistent.sessions.seen(client, number) {
             Seen::Latest(response) => {
                 out.note(CommitEvent::SawCallAgain { txn });
                 return out.reply(from, response.clone());
             }
             Seen::Outdated => return out.note(CommitEvent::SawCallAgain { txn }),
+            // The call is still undecided, so the retry waits for the decision.
             Seen::Never if self.persistent.begun.contains_key(&txn) => {
                 out.note(CommitEvent::SawCallAgain { txn });
                 self.callers.insert(txn, from);
@@ -62,6 +64,8 @@ impl ThreePhase {
             }
             Seen::Never => {}
         }
+
+        // Another call of this client is undecided, so this one is dropped until the client retries it.
         if let Some(open) = self.persistent.undecided(txn) {
             return out.note(CommitEvent::PutOff { txn, open });
         }
@@ -101,6 +105,7 @@ impl ThreePhase {
         reads: Option<&Vec<List>>,
         out: &mut Effects<Self>,
     ) {
+        // Votes count only in the first phase, before any pre-commit is sent.
         let Some(leading) = self.leading.get_mut(&txn).filter(|leading| leading.pre_committed.is_none())
         else {
             return out.note(CommitEvent::IgnoredStale { txn });
@@ -110,6 +115,8 @@ impl ThreePhase {
         }
 
         out.note(CommitEvent::GotVote { txn, from, yes: reads.is_some() });
+
+        // A single no aborts the transaction, while the pre-commit needs a yes from every participant.
         let Some(reads) = reads else { return self.decide(txn, Decision::Abort, out) };
         leading.yes.insert(from, reads.clone());
         if leading.yes.len() == leading.participants.len() {
@@ -177,10 +184,12 @@ impl ThreePhase {
         self.leading.remove(&txn);
         self.recovered.remove(&txn);
 
+        // The decision is resent until every participant has acknowledged it.
         self.unacknowledged.insert(txn, participants.iter().copied().collect());
         self.tell(txn, &participants, out);
         out.set_timer(Timer::Resend(txn), self.config.resend..self.config.resend * 2);
 
+        // Applying the record has stored the response in the client's session.
         if let Some(caller) = self.callers.remove(&txn)
             && let Seen::Latest(response) = self.persistent.sessions.seen(txn.client, txn.number)
         {

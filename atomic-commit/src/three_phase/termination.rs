@@ -22,6 +22,13 @@ pub(crate) struct Asking {
     is_pre_committing: bool,
 }
 
+/// One node's state in a transaction, as the termination protocol weighs it.
+struct Report {
+    node: NodeId,
+    standing: Standing,
+    was_down: bool,
+}
+
 impl ThreePhase {
     /// Asks all others for their states, after a participant has timed out and considers the coordinator
     /// failed. A restarted node asks too, but may conclude less from the replies.
@@ -112,9 +119,8 @@ impl ThreePhase {
         let was_down = self.recovered.contains(&txn);
         self.send(from, txn, Body::State { standing, was_down }, out);
 
-        // The node that asks has taken over, so this one waits once more before it takes over itself. It does
-        // not wait for a node that was down, which ends nothing and asks again and again: it would wait
-        // forever.
+        // The asker has taken over, so this node restarts its own takeover timer. A restarted asker does not
+        // take over, and asks repeatedly, so restarting the timer for it would delay the takeover forever.
         if let Some(branch) = self.persistent.branches.branch(txn)
             && !was_down
             && !asker_was_down
@@ -142,6 +148,8 @@ impl ThreePhase {
 
         out.note(CommitEvent::GotState { txn, from });
         asking.states.insert(from, (standing, was_down));
+
+        // A decision is final, so there is no need to wait for the other answers.
         if let Standing::Decided(decision) = standing {
             self.end(txn, decision, out);
         }
@@ -158,46 +166,46 @@ impl ThreePhase {
         if let Standing::Decided(decision) = standing {
             return self.end(txn, decision, out);
         }
+
+        // This is the second timeout: every node that is still up has received the pre-commit.
         if asking.is_pre_committing {
             return self.end(txn, Decision::Commit, out);
         }
 
-        // Each node that answered, and this one: its id, its state, and whether it was down.
-        let all: Vec<(NodeId, Standing, bool)> = asking
+        // The reports of each node that answered, and of this one.
+        let reports: Vec<Report> = asking
             .states
             .iter()
-            .map(|(node, (standing, was_down))| (*node, *standing, *was_down))
-            .chain([(self.id, standing, was_down)])
+            .map(|(&node, &(standing, was_down))| Report { node, standing, was_down })
+            .chain([Report { node: self.id, standing, was_down }])
             .collect();
 
         if was_down {
             // Unless all nodes were down and are back, this one must wait: a node that was up all the time
             // will tell the decision, or one that is still down may know it.
-            let is_total_failure = all.len() == self.others(txn, &asking.participants).len() + 1
-                && all.iter().all(|(_, _, was_down)| *was_down);
+            let is_total_failure = reports.len() == self.others(txn, &asking.participants).len() + 1
+                && reports.iter().all(|report| report.was_down);
             if !is_total_failure {
                 self.asking.remove(&txn);
                 return out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
             }
-            let is_committable = all.iter().any(|(_, standing, _)| *standing == Standing::PreCommitted);
+
+            // No node has decided, so either outcome is safe. A pre-commit proves that all voted yes.
+            let is_committable = reports.iter().any(|report| report.standing == Standing::PreCommitted);
             let decision = if is_committable { Decision::Commit } else { Decision::Abort };
             return self.end(txn, decision, out);
         }
 
-        let up: Vec<(NodeId, Standing)> = all
-            .iter()
-            .filter(|(_, _, was_down)| !*was_down)
-            .map(|(node, standing, _)| (*node, *standing))
-            .collect();
+        let stayed_up: Vec<&Report> = reports.iter().filter(|report| !report.was_down).collect();
         // If all nodes that stayed up are uncertain, no node has committed, whether it is up or not.
-        if up.iter().all(|(_, standing)| *standing == Standing::Uncertain) {
+        if stayed_up.iter().all(|report| report.standing == Standing::Uncertain) {
             return self.end(txn, Decision::Abort, out);
         }
 
         // One node knows that all voted yes. All nodes that are up must know it before any commits.
         out.note(CommitEvent::StartedPreCommit { txn });
-        for (node, _) in up.iter().filter(|(_, standing)| *standing == Standing::Uncertain) {
-            self.send(*node, txn, Body::PreCommit, out);
+        for report in stayed_up.iter().filter(|report| report.standing == Standing::Uncertain) {
+            self.send(report.node, txn, Body::PreCommit, out);
         }
         if let Some(asking) = self.asking.get_mut(&txn) {
             asking.is_pre_committing = true;

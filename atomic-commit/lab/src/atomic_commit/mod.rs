@@ -44,17 +44,6 @@ mod conform;
 
 pub use protocols::CommitProtocol;
 
-/// The name of this trait in version 0.1.0.
-#[doc(hidden)]
-pub use protocols::CommitProtocol as Style;
-
-/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives
-/// the warning.
-#[doc(hidden)]
-#[deprecated(note = "the trait was renamed to `CommitProtocol`")]
-#[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
-pub const Style: () = ();
-
 /// Atomic commit by the protocol `P`, for use in tests and in the algorithm registry: `Commit<TwoPhase>`.
 #[derive(Debug)]
 pub struct Commit<P>(PhantomData<P>);
@@ -176,3 +165,14 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         )
     }
 }
+
+/// The name of [`CommitProtocol`] in version 0.1.0.
+#[doc(hidden)]
+pub use protocols::CommitProtocol as Style;
+
+/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives
+/// the warning.
+#[doc(hidden)]
+#[deprecated(note = "the trait was renamed to `CommitProtocol`")]
+#[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
+pub const Style: () = ();

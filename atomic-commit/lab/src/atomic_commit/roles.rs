@@ -99,9 +99,9 @@ impl NodeRoles {
 
     /// Records the node's progress as a participant, unless it also leads the transaction.
     fn promised(&mut self, txn: TxnId, part: TxnRole) {
-        let known = self.open.entry(txn).or_insert(part);
-        if *known != TxnRole::Leads {
-            *known = part;
+        let role = self.open.entry(txn).or_insert(part);
+        if *role != TxnRole::Leads {
+            *role = part;
         }
     }
 

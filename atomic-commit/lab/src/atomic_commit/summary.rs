@@ -117,6 +117,7 @@ impl CommitSummary {
                 return self.on_learned(node, txn, decision, note, may_block);
             }
             CommitEvent::InDoubt { txn } => {
+                // Only the first doubt in a blocking protocol is reported prominently, and later its end.
                 let is_first_doubt = self.doubts.insert((node, txn));
                 if is_first_doubt && may_block {
                     self.pending_endings.insert((txn, node), format!("of which {node} was in doubt"));
@@ -166,6 +167,8 @@ impl CommitSummary {
 
         let ending = self.ending(node, txn, decision);
         let line = if was_blocked { Line::of(node, note.clone().major()) } else { ending };
+
+        // An event gives at most one line, so two reports are joined. With neither, the plain note is used.
         match (self.locks_freed_line(txn), line) {
             (Some(free), Some(line)) => Some(Line::new(format!("{}; {}", line.text, free.text))),
             (free, line) => free.or(line).or_else(|| Line::of(node, note)),

@@ -72,6 +72,8 @@ impl<R: Workload> Checked<R> {
             && self.prepared.is_empty()
             && matches!(self.serial.clone().prepare(txn, work), Ok(Vote::Yes(_)))
         {
+            // Neither a lock nor a repeated id explains the missing yes, so the resource's state differs from
+            // the result of the committed work.
             let why = format!(
                 "`prepare` of {work:?} returns {vote:?} while nothing is prepared, but a copy that ran only the committed work votes yes"
             );

@@ -175,6 +175,7 @@ impl<P: ResourceProtocol, R: Workload> Node for Server<P, R> {
     type View = View;
 
     fn boot(id: NodeId, config: &Config, disks: Disks<P, R>, out: &mut Effects<Self>) -> Self {
+        // The resource outlives its node: the first boot creates it, and each later boot makes it crash.
         let is_restart = disks.resource.is_some();
         let checked = disks.resource.unwrap_or_else(|| Checked::new(id));
         let mut resource = Faulty { checked, next_crash: None, calls: Vec::new() };
@@ -184,6 +185,7 @@ impl<P: ResourceProtocol, R: Workload> Node for Server<P, R> {
             out.persist(Record::CreateResource(id));
         }
 
+        // A resource can also crash while its node stays up. Each kind of crash has a timer.
         if id.0 <= R::RESOURCES {
             for crash in [Crash::AndRecover, Crash::BeforeNextCall, Crash::AfterNextCall] {
                 out.set_timer(Timer::Crash(crash), Duration::from_millis(10)..Duration::from_secs(2));

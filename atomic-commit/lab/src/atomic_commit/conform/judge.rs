@@ -100,9 +100,10 @@ impl<P: Protocol> CommitJudge<P> {
 
     /// Returns the expected results of the transaction's reads, in the order of its operations.
     fn reads_of(&self, txn: TxnId, transaction: &Transaction) -> Vec<List> {
-        let mut taken = BTreeMap::<Key, usize>::new();
+        // A transaction may read a key several times, so each read gets its index among those of its key.
+        let mut read_index = BTreeMap::<Key, usize>::new();
         let reads = transaction.0.iter().filter(|op| op.is_read()).filter_map(|read| {
-            let nth = taken.entry(read.key()).and_modify(|nth| *nth += 1).or_default();
+            let nth = read_index.entry(read.key()).and_modify(|nth| *nth += 1).or_default();
             self.reads.get(&(txn, read.key()))?.get(*nth).cloned()
         });
         reads.collect()
