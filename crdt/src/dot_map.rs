@@ -211,6 +211,7 @@ impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
                 self.join_at(position, seen, theirs, seen_by_other);
                 position
             } else {
+                // The key is absent here. It stays absent if this replica has seen and removed all its dots.
                 let mut store = S::default();
                 store.join(seen, theirs, seen_by_other);
                 if store.is_empty() {

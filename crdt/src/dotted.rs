@@ -77,6 +77,8 @@ impl<V> Dotted<V> {
         if self.get(dot).is_none() {
             return;
         }
+
+        // `take` leaves the store empty, which is already the result if the dot was its only entry.
         let Dotted::Several(mut entries) = mem::take(self) else { return };
         entries.remove(&dot);
         *self = if entries.len() > 1 { Dotted::Several(entries) } else { entries.into_iter().collect() };

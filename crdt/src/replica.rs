@@ -351,6 +351,7 @@ impl<T: Document> Replica<T> {
             Exchange::Intervals(intervals) => {
                 others.iter().any(|member| intervals.acknowledged(*member) < self.disk.version)
             }
+            // The log keeps an update until every member has acknowledged it.
             Exchange::Operations(_) => !others.is_empty() && !self.disk.log.is_empty(),
         }
     }

@@ -71,9 +71,9 @@ const ROOT: Place = Place { parent: None, side: Side::Right };
 
 /// Chooses the parent of a new element.
 pub trait Rule: Clone + Debug + Default + Eq {
-    /// Places an element between `left` and `right`, which may be tombstones. `hangs_right_of_left` is true
+    /// Places an element between `left` and `right`, which may be tombstones. `left_has_right_child` is true
     /// if `left` has a right child.
-    fn place(left: Option<ElementId>, right: Option<ElementId>, hangs_right_of_left: bool) -> Place;
+    fn place(left: Option<ElementId>, right: Option<ElementId>, left_has_right_child: bool) -> Place;
 }
 
 /// The rule of the Replicated Growable Array: a new element is a right child of its left neighbour.
@@ -92,8 +92,8 @@ impl Rule for RgaRule {
 pub struct FugueRule;
 
 impl Rule for FugueRule {
-    fn place(left: Option<ElementId>, right: Option<ElementId>, hangs_right_of_left: bool) -> Place {
-        if hangs_right_of_left {
+    fn place(left: Option<ElementId>, right: Option<ElementId>, left_has_right_child: bool) -> Place {
+        if left_has_right_child {
             // The right neighbour comes first in the right subtrees of `left`, so it has no left child.
             Place { parent: right, side: Side::Left }
         } else {
@@ -226,24 +226,27 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
         index: usize,
         values: impl IntoIterator<Item = V>,
     ) -> Result<Self, CrdtError> {
+        // Find the neighbours: the visible element before `index`, and its successor, which may be a
+        // tombstone.
         let mut left = match index.checked_sub(1) {
             None => None,
             Some(before) => Some(self.order.get(before).ok_or_else(|| self.past_end(index))?),
         };
         let right = self.order.after(left);
-        let mut hangs_right_of_left =
-            self.hanging(Place { parent: left, side: Side::Right }).next().is_some();
+        let mut left_has_right_child =
+            self.children(Place { parent: left, side: Side::Right }).next().is_some();
 
+        // Ids are sorted by Lamport time, so the last one has the highest time that this replica has seen.
         let mut time = self.elements.last_key_value().map_or(0, |(id, _)| id.time);
         let mut inserted = Vec::new();
         for value in values {
             time = time.checked_add(1).ok_or(ClockError::Exhausted)?;
             let id = ElementId { time, process: replica };
-            let place = R::place(left, right, hangs_right_of_left);
+            let place = R::place(left, right, left_has_right_child);
             inserted.push((id, Element { place, value: Some(value) }));
             // The next value comes right after this one, which has no children yet.
             left = Some(id);
-            hangs_right_of_left = false;
+            left_has_right_child = false;
         }
         Ok(Self::from(inserted))
     }
@@ -304,7 +307,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
 impl<V, R> Sequence<V, R> {
     /// Adds a new element and its descendants to `order`. If its parent has not arrived yet, it is added
     /// later, with that parent.
-    fn arrange(&mut self, id: ElementId, place: Place) {
+    fn add_to_order(&mut self, id: ElementId, place: Place) {
         let depth_of_parent = match place.parent {
             Some(parent) => self.order.depth(parent),
             None => (place == ROOT).then(Depth::default),
@@ -316,6 +319,7 @@ impl<V, R> Sequence<V, R> {
         let Place { parent, side } = place;
         let nearer = match side {
             Side::Left => self.hanging.range(..(place, id)).next_back(),
+            // The range begins with the element itself, so its sibling is the second entry.
             Side::Right => self.hanging.range((place, id)..).nth(1),
         };
         let nearer = nearer.filter(|(other, _)| *other == place).map(|(_, sibling)| *sibling);
@@ -356,7 +360,7 @@ impl<V, R> Sequence<V, R> {
                     Next::Element(id, depth) => return Some((id, depth)),
                     Next::Tree(id, depth) => {
                         let on = |side| {
-                            let children = self.hanging(Place { parent: Some(id), side });
+                            let children = self.children(Place { parent: Some(id), side });
                             children.map(move |child| Next::Tree(child, depth.of_child(side)))
                         };
                         stack.extend(on(Side::Right));
@@ -369,7 +373,7 @@ impl<V, R> Sequence<V, R> {
     }
 
     /// Returns the children on one side of a parent, from right to left. Later insertions are further left.
-    fn hanging(&self, place: Place) -> impl Iterator<Item = ElementId> {
+    fn children(&self, place: Place) -> impl Iterator<Item = ElementId> {
         let id = |bound| ElementId { time: bound, process: ProcessId(bound) };
         self.hanging.range((place, id(0))..=(place, id(u64::MAX))).map(|(_, id)| *id)
     }
@@ -383,7 +387,7 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
                     self.hanging.insert((theirs.place, *id));
                     free.insert(theirs.clone());
                     record_latest(&mut self.latest, *id);
-                    self.arrange(*id, theirs.place);
+                    self.add_to_order(*id, theirs.place);
                 }
                 // An element that was deleted once is deleted for ever.
                 Entry::Occupied(mut ours) if theirs.value.is_none() && ours.get().value.is_some() => {
@@ -417,8 +421,9 @@ impl<V, R: Default> From<Vec<(ElementId, Element<V>)>> for Sequence<V, R> {
             record_latest(&mut sequence.latest, *id);
         }
 
+        // Only elements that are reachable from the root get a position. The others wait for their parents.
         let depth = Depth::default().of_child(ROOT.side);
-        sequence.lay_out(None, sequence.walk(sequence.hanging(ROOT), depth).collect());
+        sequence.lay_out(None, sequence.walk(sequence.children(ROOT), depth).collect());
         sequence
     }
 }

@@ -49,6 +49,7 @@ impl<T: Document> Replica<T> {
         if self.config.replication == Replication::Delta {
             intervals.deltas.insert(version, part);
         }
+        // A member that still needs the dropped delta will get the whole state instead.
         if intervals.deltas.len() > self.config.most_kept {
             intervals.deltas.pop_first();
         }
@@ -71,6 +72,7 @@ impl<T: Document> Replica<T> {
             }
 
             let (up_to, part) = if intervals.deltas.contains_key(&since) {
+                // All deltas since the member's version are still kept, so it gets their join.
                 let interval = joined.entry(since).or_insert_with(|| {
                     let mut interval = Known::default();
                     for (_, delta) in intervals.deltas.range(since..) {
@@ -80,6 +82,8 @@ impl<T: Document> Replica<T> {
                 });
                 (version, interval.clone())
             } else if self.config.replication == Replication::State || intervals.silent.insert(member) {
+                // The deltas are not kept, so the whole state is sent. In delta mode, that happens once until
+                // the member answers.
                 (version, self.disk.known.clone())
             } else {
                 // The member has not answered the whole state, so it gets only an empty interval (rule 2).
@@ -113,8 +117,9 @@ impl<T: Document> Replica<T> {
         }
 
         intervals.silent.remove(&from);
-        let known = intervals.acknowledged(from).max(up_to);
-        intervals.acknowledged.insert(from, known);
+        // Acknowledgements may arrive out of order, so the version only grows.
+        let highest = intervals.acknowledged(from).max(up_to);
+        intervals.acknowledged.insert(from, highest);
 
         // The deltas that every member has acknowledged are no longer needed.
         while let Some((oldest, _)) = intervals.deltas.first_key_value()

@@ -61,10 +61,13 @@ impl<T: Document> Replica<T> {
     /// first, so that the member can deliver one update after the other, and needs no room to hold any back.
     pub(super) fn send_updates(&mut self, out: &mut Effects<Self>) {
         let Exchange::Operations(operations) = &mut self.exchange else { return };
+
+        // The stability tracker counts this replica as a member too.
         if let Err(why) = operations.members.has(process(self.id), &self.disk.known.updates) {
             return out.note(CrdtEvent::Refused { from: self.id, why: format!("{why}") });
         }
 
+        // An update that every member has is never resent, so the log can drop it.
         let stable = operations.members.stable();
         if self.disk.log.iter().any(|update| stable.contains(update.dot())) {
             self.disk.write(Record::Forgotten(stable), out);
@@ -72,8 +75,8 @@ impl<T: Document> Replica<T> {
 
         let Exchange::Operations(operations) = &self.exchange else { return };
         for member in self.others() {
-            let Some(known) = operations.members.known_of(process(member)) else { continue };
-            let lacking = self.disk.log.iter().filter(|update| !known.contains(update.dot()));
+            let Some(acknowledged) = operations.members.known_of(process(member)) else { continue };
+            let lacking = self.disk.log.iter().filter(|update| !acknowledged.contains(update.dot()));
             let lacking: Vec<_> = lacking.take(MAX_AT_ONCE).cloned().collect();
             if !lacking.is_empty() {
                 out.send(member, CrdtMessage::Updates(lacking));

@@ -1,4 +1,8 @@
 //! Finds out whether a value is written as `null`, and reads a value from `null`, without knowing the format.
+//!
+//! A tombstone is an element whose value is `None`, which JSON writes as `null`. A live value such as `()` is
+//! written as `null` too, and would read back as deleted. So `stored.rs` marks such an element when
+//! [`is_null`] detects it, and rebuilds its value from [`Null`].
 use core::fmt;
 
 use serde::{
@@ -18,9 +22,11 @@ struct OnlyNull {
     is_human_readable: bool,
 }
 
+/// The serializer for the parts of a compound value. It is never created, since no such value is `null`.
 type Never = Impossible<(), fmt::Error>;
 type Name = &'static str;
 
+/// Defines methods of `Serializer` that reject their value.
 macro_rules! is_not_null {
     ($output:ty: $($method:ident($($argument:ty),*))*) => {$(
         fn $method(self, $(_: $argument),*) -> Result<$output, fmt::Error> {
@@ -63,6 +69,7 @@ impl Serializer for OnlyNull {
         self.serialize_f64(number.into())
     }
     fn serialize_f64(self, number: f64) -> fmt::Result {
+        // JSON has no NaN or infinity, and writes them as `null`.
         if number.is_finite() { Err(fmt::Error) } else { Ok(()) }
     }
 

@@ -106,6 +106,7 @@ impl Order {
     /// first element past them has no more: it is an ancestor, or is reached by going only left from a
     /// sibling of the element or of an ancestor. The left side is symmetric.
     pub(super) fn outermost(&self, id: ElementId, side: Side) -> Option<ElementId> {
+        // Find the first element outside the subtree, and step back by one.
         let depth = self.depth(id)?.on(side);
         let past = self.search(self.find(Item::Element(id)), side, |entry| entry.depth.on(side) <= depth);
         let back = if side == Side::Left { Side::Right } else { Side::Left };
@@ -126,7 +127,7 @@ impl Order {
 
         let found = beside.and_then(|(other, side)| {
             let (page, at) = self.find(Item::Element(other))?;
-            Some((page, at + usize::from(side == Side::Right)))
+            Some((page, if side == Side::Right { at + 1 } else { at }))
         });
         // A split leaves the left half in place, so page 0 is always the leftmost.
         let (mut page, at) = found.unwrap_or((0, 0));

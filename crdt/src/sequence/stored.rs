@@ -27,7 +27,8 @@ impl<V: Serialize> Serialize for Element<V> {
         let is_null = |value| null::is_null(value, serializer.is_human_readable());
         let needs_marker = self.value.as_ref().is_some_and(is_null);
 
-        let mut fields = serializer.serialize_struct("Element", 2 + usize::from(needs_marker))?;
+        let field_count = if needs_marker { 3 } else { 2 };
+        let mut fields = serializer.serialize_struct("Element", field_count)?;
         fields.serialize_field("place", &self.place)?;
         fields.serialize_field("value", &self.value)?;
         if needs_marker {
@@ -53,6 +54,8 @@ fn read_marker<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Er
 impl<'de, V: Deserialize<'de>> Deserialize<'de> for Element<V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let Stored { place, mut value, present } = Stored::deserialize(OptionalMarker(deserializer))?;
+
+        // The marker says that this `null` is a live value, not a tombstone.
         if present && value.is_none() {
             let explain = |why| {
                 D::Error::custom(format_args!(

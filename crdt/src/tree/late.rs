@@ -29,6 +29,8 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
         let mut displaced = Displaced::new();
         let mut next = Some(late);
         while let Some(stamp) = next {
+            // Find the child's parent after this move in the old history. If that history skipped the move, a
+            // displaced child still has the old parent that was noted for it.
             let child = self.log[&stamp].child.clone();
             let was_applied = self.nodes[&child].applied.contains(&stamp);
             let old_parent = match displaced.remove(&child) {
@@ -61,6 +63,7 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
         for node in starts.flat_map(|start| self.path_until(start, Included(now))) {
             *budget = budget.checked_sub(1).ok_or(OverBudget)?;
             let node = &self.nodes[node];
+            // A skipped move counts too, because the new history may apply it.
             let next =
                 [&node.applied, &node.skipped].map(|moves| moves.range((Excluded(now), Unbounded)).next());
             first = next.into_iter().flatten().copied().chain(first).min();

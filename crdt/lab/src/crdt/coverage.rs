@@ -7,17 +7,19 @@ use synod_simulator::{Predicates, Sometimes, Tally};
 
 use super::CrdtNode;
 
-/// Detects the coverage goals. It remembers what each server had.
+/// Detects the coverage goals. It keeps each server's state from before the current step.
 #[derive(Debug, Default)]
 pub(super) struct CrdtCoverage {
-    before: BTreeMap<NodeId, Before>,
+    previous: BTreeMap<NodeId, ServerState>,
 }
 
+/// A server's state after the last input that it handled.
 #[derive(Debug, Default)]
-struct Before {
+struct ServerState {
+    /// The updates that the server has.
     updates: VersionVector,
     /// Another server may lack an update that this one has.
-    owes: bool,
+    has_unacknowledged_updates: bool,
 }
 
 impl Sometimes<CrdtNode> for CrdtCoverage {
@@ -32,14 +34,16 @@ impl Sometimes<CrdtNode> for CrdtCoverage {
 
     fn watch(&mut self, step: &Step<'_, CrdtNode>, nodes: Nodes<'_, CrdtNode>, tally: &mut Tally) {
         let Place::Node(id) = step.place else { return };
-        let before = self.before.entry(id).or_default();
+        let before = self.previous.entry(id).or_default();
         match &step.what {
-            StepKind::Crashed { .. } if before.owes => {
+            StepKind::Crashed { .. } if before.has_unacknowledged_updates => {
                 tally.reach("server_crashed_with_updates_that_others_lacked");
             }
             StepKind::Handled { input, .. } => {
                 let Some(node) = nodes.get(id) else { return };
 
+                // A message is concurrent with the receiver's state if each has an update that the other
+                // lacks.
                 let is_concurrent = |updates: &VersionVector| updates.is_concurrent_with(&before.updates);
                 let has_concurrent_updates = match &**input {
                     Input::Message(_, CrdtMessage::Interval { part, .. }) => is_concurrent(&part.updates),
@@ -60,7 +64,10 @@ impl Sometimes<CrdtNode> for CrdtCoverage {
                     tally.reach("update_waited_for_an_earlier_one");
                 }
 
-                *before = Before { updates: node.known().updates.clone(), owes: node.owes() };
+                *before = ServerState {
+                    updates: node.known().updates.clone(),
+                    has_unacknowledged_updates: node.owes(),
+                };
             }
             _ => {}
         }
@@ -68,6 +75,7 @@ impl Sometimes<CrdtNode> for CrdtCoverage {
 }
 
 pub(super) fn predicates() -> Predicates<CrdtNode> {
-    let owes = |nodes: Nodes<'_, CrdtNode>| nodes.iter().find(|(_, node)| node.owes()).map(|(id, _)| id);
-    Predicates::default().with("others_lack_updates", owes)
+    let first_with_unacknowledged_updates =
+        |nodes: Nodes<'_, CrdtNode>| nodes.iter().find(|(_, node)| node.owes()).map(|(id, _)| id);
+    Predicates::default().with("others_lack_updates", first_with_unacknowledged_updates)
 }

@@ -93,12 +93,14 @@ impl Watch<CrdtNode> for Converge {
             seen.see(LEARNED);
         }
 
+        // The removal was relayed if it arrives from a replica other than its author.
         let learns_removal = has_removal(node) && moment.before.is_some_and(|before| !has_removal(before));
         let is_relayed = |event: &CrdtEvent| matches!(event, CrdtEvent::Learned { from } if *from != REMOVER);
         if learns_removal && moment.events().any(is_relayed) {
             seen.see(RELAYED);
         }
 
+        // The tag is present although the removal has arrived, so an addition has won over it.
         if has_removal(node) && node.known().document.has_tag(0, 0) {
             seen.see(ADD_WINS);
         }
