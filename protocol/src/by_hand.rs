@@ -197,6 +197,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     /// Returns how many messages arrived: 1, or 0 if the link is cut or the receiver is down.
     fn deliver_at(&mut self, position: usize) -> usize {
         let Envelope { from, to, message } = self.network.remove(position);
+        // An isolated node still receives its messages to itself.
         let cut = from != to && (self.isolated.contains(&from) || self.isolated.contains(&to));
         if cut || !self.is_up(to.0) {
             return 0;
@@ -405,6 +406,8 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
                 }
                 Effect::Event(_) => {}
                 effect => {
+                    // Records and outputs queue up until the disk syncs. Only an early send overtakes a slow
+                    // disk.
                     let pending = Pending { cause: number, index, effect };
                     if is_slow && is_early(index) {
                         self.flush_effect(id.0, pending);

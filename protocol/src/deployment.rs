@@ -116,7 +116,7 @@ impl<N: Node> Deployment<N> {
         self
     }
 
-    /// Declares that all nodes come to answer this request, in JSON, alike once the writes have stopped.
+    /// Declares that all nodes eventually give the same answer to this JSON request, once writes stop.
     #[doc(hidden)]
     pub fn converges_on(mut self, read: &'static str) -> Self {
         self.settings.converging_read = Some(read);
@@ -180,6 +180,7 @@ impl Settings {
 
     /// Returns whether a setting may change. Returns `None` if the algorithm has not classified it.
     pub fn may_change(&self, setting: &str) -> Option<bool> {
+        // A name also covers the settings nested in it: `a` covers `a.b`, but not `ab`.
         let covers =
             |name| setting.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
         if self.fixed().any(covers) {

@@ -482,7 +482,8 @@ impl<N: Node> Effects<N> {
                 }
                 Effect::Persist(_) if records > 0 || outputs > 0 => return false,
                 Effect::Persist(_) => records += 1,
-                effect => outputs += u32::from(effect.is_output()),
+                effect if effect.is_output() => outputs += 1,
+                _ => {}
             }
         }
         true

@@ -13,7 +13,9 @@
 //! impl<N: Node> Observer<N> for PartitionCount {
 //!     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
 //!         if let Some(FaultEvent::Began(fault)) = step.fault_event(nodes).as_deref() {
-//!             self.0 += u32::from(fault.kind == FaultKind::Partition);
+//!             if fault.kind == FaultKind::Partition {
+//!                 self.0 += 1;
+//!             }
 //!         }
 //!         Ok(())
 //!     }

@@ -15,9 +15,6 @@ use crate::{NodeId, Time, fault::ByzantineFault};
 
 /// The maximum number of places in a cluster with liars, because a set of liars is a 32-bit mask.
 pub const MAX_PLACES: u32 = 32;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_PLACES`")]
-pub const MOST_PLACES: u32 = MAX_PLACES;
 
 /// The Byzantine faults of a run. By default, all nodes are correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -160,8 +157,8 @@ impl Liars {
     /// message undelivered.
     #[must_use]
     pub fn untimed(&self) -> Liars {
-        let lasting = self.splits.first().filter(|split| split.until.is_none());
-        Liars { splits: lasting.cloned().into_iter().collect(), ..self.clone() }
+        let permanent_split = self.splits.first().filter(|split| split.until.is_none());
+        Liars { splits: permanent_split.cloned().into_iter().collect(), ..self.clone() }
     }
 
     /// Checks the plan against a cluster of `nodes` nodes.
@@ -182,6 +179,7 @@ impl Liars {
             ));
         }
 
+        // Every node that the plan names, in any role, must exist.
         let sides = self.splits.iter().flat_map(|split| &split.side);
         let of_rules = self.mutations.iter().flat_map(|rule| rule.to.iter().chain([&rule.liar]));
         let mut named = self.twins.iter().chain(&self.both).chain(sides).chain(of_rules);
@@ -262,3 +260,7 @@ impl Liars {
         self.nodes_and_twins(nodes)
     }
 }
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_PLACES`")]
+pub const MOST_PLACES: u32 = MAX_PLACES;

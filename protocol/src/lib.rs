@@ -73,9 +73,6 @@ mod value;
 pub use value::{Data, Never, Value};
 
 mod digest;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `mix64`")]
-pub use digest::mix64 as stir;
 pub use digest::{Digest, mix64};
 
 mod weight;
@@ -139,15 +136,9 @@ mod quorum;
 pub use quorum::{Quorum, majority};
 
 mod call;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Borrowed`")]
-pub use call::Borrowed as Lent;
 pub use call::{Borrowed, Calls, ClientCall};
 
 mod step;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `StepKind`")]
-pub use step::StepKind as What;
 pub use step::{Loss, PacketId, Place, Step, StepKind};
 
 mod observer;
@@ -181,6 +172,18 @@ pub mod deployment;
 pub mod contract;
 
 pub mod by_hand;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `mix64`")]
+pub use digest::mix64 as stir;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Borrowed`")]
+pub use call::Borrowed as Lent;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `StepKind`")]
+pub use step::StepKind as What;
 
 /// The example of the README is compiled and run.
 #[cfg(doctest)]

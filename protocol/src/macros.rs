@@ -31,12 +31,12 @@ impl Kinds {
     }
 
     const fn insert(&mut self, kind: &'static str) {
-        let mut known = self.as_slice();
-        while let [first, rest @ ..] = known {
+        let mut remaining = self.as_slice();
+        while let [first, rest @ ..] = remaining {
             if are_equal(first.as_bytes(), kind.as_bytes()) {
                 return;
             }
-            known = rest;
+            remaining = rest;
         }
 
         assert!(

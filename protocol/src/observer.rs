@@ -256,7 +256,8 @@ impl<'a, N> Nodes<'a, N> {
     /// Leaves out the [old disk](Nodes::old_disk), so that no two processes have one id.
     #[must_use]
     pub fn without_old_disk(self) -> Self {
-        let all = &self.all[..self.all.len() - usize::from(self.has_old_disk)];
+        // The process with the old disk is always the last one.
+        let all = if self.has_old_disk { &self.all[..self.all.len() - 1] } else { self.all };
         Nodes { all, has_old_disk: false, ..self }
     }
 

@@ -11,13 +11,13 @@ const ITEM_BYTES: usize = 256;
 /// Takes items until their size reaches `bytes`, and at least one if there is any. Returns them with their
 /// total size.
 pub fn fill_piece<T: Hash>(mut items: impl Iterator<Item = T>, bytes: usize) -> (Vec<T>, usize) {
-    let mut taken = Vec::new();
+    let mut piece = Vec::new();
     let mut total = 0;
     while total < bytes.max(1)
         && let Some(item) = items.next()
     {
         total += ITEM_BYTES + weight(&item);
-        taken.push(item);
+        piece.push(item);
     }
-    (taken, total)
+    (piece, total)
 }

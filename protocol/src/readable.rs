@@ -56,6 +56,7 @@ fn token_length(text: &str) -> usize {
     let is_in_word = |c: char| c.is_alphanumeric() || c == '_';
     let mut chars = text.char_indices();
     match chars.next() {
+        // A quoted literal runs to its closing quote. A quote that is never closed is a token by itself.
         Some((_, quote @ ('"' | '\''))) => {
             while let Some((at, c)) = chars.next() {
                 match c {

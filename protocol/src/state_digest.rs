@@ -53,13 +53,18 @@ impl StateDigest {
         })
     }
 
+    /// Compares two replicas' states. `is_same_program` says that one program computed both digests, so that
+    /// their types are equal and their `Hash` values are comparable.
     pub fn compare(&self, other: &StateDigest, is_same_program: bool) -> Comparison {
         if self.ordered == other.ordered {
             Comparison::Equal
         } else if self.unordered == other.unordered {
+            // Only the order of a list differs. That is harmless if the list was made from a set, and the
+            // state's own `Hash` tells whether it was.
             let order_matters = is_same_program && self.hash != other.hash;
             if order_matters { Comparison::Different } else { Comparison::EqualButForOrder }
         } else if is_same_program || self.shape == other.shape {
+            // The content differs, and no change of types explains it.
             Comparison::Different
         } else {
             Comparison::OtherTypes

@@ -103,6 +103,7 @@ fn find_suspects<'a>(
 
     let length = pointer.len();
     match stored {
+        // A string that came back changed may be an unknown variant that was read as a fallback.
         Value::String(name) if again.is_string() => add(suspects, Suspect::Variant(name), pointer),
         Value::Array(elements) => {
             for (index, counterpart) in changed_elements(elements, again) {
@@ -113,6 +114,7 @@ fn find_suspects<'a>(
         }
         Value::Object(fields) => {
             for (name, field) in fields.iter().filter(|(_, field)| !field.is_null()) {
+                // A JSON Pointer escapes `~` and `/` in names (RFC 6901).
                 *pointer += &format!("/{}", name.replace('~', "~0").replace('/', "~1"));
                 if again.get(name).is_none() {
                     add(suspects, Suspect::Field(name), pointer);

@@ -139,6 +139,8 @@ impl<'de> Reader<'de> {
         let mut shift = 0;
         loop {
             let byte = self.byte()?;
+            // Each byte has 7 bits of the number, lowest first. After 18 bytes, only 2 of the 128 bits are
+            // left.
             if shift > 126 || (shift == 126 && byte > 0x03) {
                 return Err(CodecError::new("a number has more than 128 bits"));
             }
@@ -154,15 +156,15 @@ impl<'de> Reader<'de> {
         usize::try_from(self.leb()?).or_else(|_| cut_short())
     }
 
-    fn take(&mut self) -> Result<&'de [u8], CodecError> {
+    fn length_prefixed_bytes(&mut self) -> Result<&'de [u8], CodecError> {
         let length = self.length()?;
-        let Some((taken, rest)) = self.bytes.split_at_checked(length) else { return cut_short() };
+        let Some((bytes, rest)) = self.bytes.split_at_checked(length) else { return cut_short() };
         self.bytes = rest;
-        Ok(taken)
+        Ok(bytes)
     }
 
     fn text(&mut self) -> Result<&'de str, CodecError> {
-        core::str::from_utf8(self.take()?).map_err(CodecError::custom)
+        core::str::from_utf8(self.length_prefixed_bytes()?).map_err(CodecError::custom)
     }
 
     fn number(&mut self, tag: u8) -> Result<Number, CodecError> {
@@ -200,7 +202,7 @@ impl<'de> Reader<'de> {
                 self.latest = Some(name);
                 Ok(Name::Text(name))
             }
-            BYTES => self.take().map(Name::Bytes),
+            BYTES => self.length_prefixed_bytes().map(Name::Bytes),
             tag => match self.number(tag)? {
                 Number::Positive(index) => Ok(Name::Index(index)),
                 _ => unexpected(tag),
@@ -314,7 +316,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
             FALSE => visitor.visit_bool(false),
             TRUE => visitor.visit_bool(true),
             TEXT => visitor.visit_borrowed_str(self.text()?),
-            BYTES => visitor.visit_borrowed_bytes(self.take()?),
+            BYTES => visitor.visit_borrowed_bytes(self.length_prefixed_bytes()?),
             tag @ (LIST | OPEN_LIST) => self.visit_list(tag, visitor),
             tag @ (MAP | OPEN_MAP) => self.visit_map(tag, visitor),
             // serde keeps an enum that it does not know yet as a map with one key.
@@ -348,7 +350,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self.byte()? {
             TEXT => visitor.visit_borrowed_str(self.text()?),
-            BYTES => visitor.visit_borrowed_bytes(self.take()?),
+            BYTES => visitor.visit_borrowed_bytes(self.length_prefixed_bytes()?),
             tag => unexpected(tag),
         }
     }

@@ -92,6 +92,7 @@ impl<'a> Writer<'a> {
     /// of its own for JSON.
     #[inline(never)]
     fn number(&mut self, number: u64) -> Written {
+        // The tags from `SMALL` upwards encode a small number in the tag byte itself.
         if number < 0x100 - u64::from(SMALL) {
             self.bytes.push(SMALL + number as u8);
         } else {

@@ -100,6 +100,7 @@ impl Connections {
     /// Checks the order of a handled message. A message without a packet is a notice.
     fn handle(&mut self, id: NodeId, from: NodeId, packet: Option<PacketId>) -> Checked {
         let end = self.ends.entry((id, from)).or_default();
+        // A message that came in no packet is the harness's notice that the connection was replaced.
         let Some(packet) = packet else {
             end.reconnect();
             return Ok(());
@@ -107,6 +108,7 @@ impl Connections {
         let Some(number) = self.packets.remove(&packet) else { return Ok(()) };
         let Number { connection, message } = number;
 
+        // After a reconnection, whole connections may be skipped. Otherwise only the next message may arrive.
         let Number { connection: current, message: next } = end.expects;
         let is_in_order =
             if end.has_reconnected { connection > current && message == 0 } else { number == end.expects };

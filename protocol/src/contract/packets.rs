@@ -57,7 +57,8 @@ impl<N: Node> Packets<N> {
 
     /// Checks that a message or request matches its packet, and that a timer has none.
     pub(super) fn take_input(&mut self, id: Option<PacketId>, at: NodeId, input: &Input<N>) -> Checked {
-        let content = id.map(|id| self.take(id, Place::Node(at))).transpose()?;
+        let content = id.map(|id| self.take_in_flight(id, Place::Node(at))).transpose()?;
+        // A timer comes in no packet. A message or a request must be exactly what its packet held.
         match (input, &content) {
             (Input::Timer(_), None) => Ok(()),
             (Input::Message(from, message), Some(Content::Message(sender, sent)))
@@ -80,7 +81,7 @@ impl<N: Node> Packets<N> {
         caller: Caller,
         answer: &Answer<N::Response>,
     ) -> Checked {
-        match self.take(id, Place::Client(caller.client))? {
+        match self.take_in_flight(id, Place::Client(caller.client))? {
             Content::Answer(to, sent) if to == caller && sent == *answer => Ok(()),
             sent => breach(
                 rule::LINKS,
@@ -90,7 +91,7 @@ impl<N: Node> Packets<N> {
     }
 
     /// Checks that a packet arrives at most once, and only where it was sent.
-    fn take(&mut self, id: PacketId, at: Place) -> Checked<Content<N>> {
+    fn take_in_flight(&mut self, id: PacketId, at: Place) -> Checked<Content<N>> {
         match self.in_flight.remove(&id) {
             Some((to, content)) if to == at => Ok(content),
             Some((to, _)) => {

@@ -100,6 +100,7 @@ impl<N: Node> Server<N> {
             return breach(rule::RECOVERY, format!("{id} booted although its disk had failed"));
         }
 
+        // The node must boot from exactly the records that survived, and from the state that they produce.
         if records != kept {
             return breach(
                 rule::RECOVERY,
@@ -136,6 +137,7 @@ impl<N: Node> Server<N> {
         }
 
         let Input::Timer(timer) = input else { return Ok(()) };
+        // A timer fires once for each time that it is armed, and never early.
         match self.armed.remove(timer) {
             Some(from) if clock >= from => Ok(()),
             Some(from) => breach(rule::TIMERS, format!("{timer:?} of {id} fired at {clock}, before {from}")),
@@ -198,6 +200,7 @@ impl<N: Node> Server<N> {
         let id = self.id;
         let number = step.number;
 
+        // The replay must reproduce the step: its random choices, its effects, and the node's new state.
         let choices = core::mem::take(&mut self.choices);
         if choices != ours.choices() {
             return breach(
@@ -249,6 +252,8 @@ impl<N: Node> Server<N> {
             return breach(rule::LINKS, format!("{what} is not a pending output of {id}"));
         };
 
+        // Unless it is an early send, an output leaves in order, and only after the records before it are
+        // durable.
         if !output.is_early
             && let Some(first) = self.outputs.range(..index).find(|other| !other.is_early)
         {
@@ -297,6 +302,7 @@ impl<N: Node> Server<N> {
         if self.node.is_none() {
             return breach(rule::STREAM, format!("{id} crashed while it was down"));
         }
+        // A crash keeps all synced records, and any prefix of the unsynced ones.
         if records < synced || records > written {
             return breach(
                 rule::CRASH_KEEPS_PREFIX,

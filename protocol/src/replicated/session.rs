@@ -19,7 +19,8 @@ pub(super) struct Session<O> {
 
 impl<O: Serialize> Serialize for Session<O> {
     fn serialize<W: Serializer>(&self, writer: W) -> Result<W::Ok, W::Error> {
-        let mut fields = writer.serialize_struct("Session", 1 + usize::from(self.output.is_some()))?;
+        let field_count = if self.output.is_some() { 2 } else { 1 };
+        let mut fields = writer.serialize_struct("Session", field_count)?;
         if let Some(output) = &self.output {
             fields.serialize_field("number", &self.number)?;
             fields.serialize_field("output", output)?;

@@ -7,8 +7,8 @@ use serde::{Serialize, Serializer, ser};
 
 use crate::{Digest, mix64};
 
-/// The types whose order is no part of their value. Serde writes sets and lists alike, so only the name tells
-/// them apart.
+/// The collections whose order is not part of their value. Serde writes both sets and lists as sequences, so
+/// only the type name tells them apart.
 const SETS: [&str; 3] = ["::HashSet", "::BTreeSet", "::BinaryHeap"];
 
 #[derive(Default)]
