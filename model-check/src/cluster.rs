@@ -260,6 +260,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         for (client, script) in state.clients.iter().zip(0_u8..) {
             let has_next_call =
                 usize::from(client.calls_made) < self.scope.scripts[usize::from(script)].len();
+            // A client has one open call at a time. It may send a call or a retry to any running node.
             if client.is_open && state.budget_left.retries > 0 {
                 for (via, _) in state.running_servers() {
                     actions.push(Action::Retry { script, via });
@@ -353,7 +354,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// waited for (`awaited_records`) are durable, and all outputs with a lower `send_order` have left, too.
     /// Both fields are 0 for a packet that has already left.
     fn take_packet(&self, state: &mut State<N, W>, packet: &Packet<N>) -> Option<InFlight<N>> {
-        let flight = state.network.take(packet)?;
+        let flight = state.network.remove_copy(packet)?;
 
         if let Place::Node(sender) = packet.from {
             state.network.mark_sent(sender, flight.awaited_records, flight.send_order);
@@ -474,6 +475,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return;
         }
 
+        // The properties promise nothing about Byzantine nodes, so the watch sees only the correct ones.
         let correct = (1..).map(NodeId).zip(&state.servers).filter(|(id, _)| !self.scope.liars.is_liar(*id));
         let mut nodes = correct.filter_map(|(_, server)| server.node());
         let mut verdict = Ok(());

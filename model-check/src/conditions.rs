@@ -239,11 +239,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if !self.conditions.properties.is_empty() {
             self.check_properties(state);
         }
+
+        // The checks that need the path to this state run only if no other check has failed.
         if let (Some(trail), None) = (&state.trail, &state.violation) {
             let on_path = self.conditions.path_check.as_ref().and_then(|replay| replay.0(trail.actions()));
             state.violation = on_path.map(Arc::new).or_else(|| self.failure_to_recover(state, trail));
         }
 
+        // All threads share this word, so it is written only when a goal is reached for the first time.
         if state.reached_goals != 0 && state.reached_goals & !self.reached_goals.load(Ordering::Relaxed) != 0
         {
             self.reached_goals.fetch_or(state.reached_goals, Ordering::Relaxed);
@@ -266,6 +269,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     fn violated_invariant(&self, state: &State<N, W>) -> Option<Arc<Violation>> {
+        // The invariants need the nodes in one slice. A reused buffer saves cloning those that have not
+        // changed.
         let size = state.servers.len();
         let pooled = lock(&self.conditions.buffers).pop();
         let mut buffer =
@@ -296,6 +301,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
 
             let view = ClusterView::new(&self.scope, state);
+            // A false predicate is a violation only for an invariant. A goal may still be reached in another
+            // state.
             match catch_node_panic(|| property.predicate.0(&view)) {
                 Ok(true) => state.reached_goals |= bit,
                 Ok(false) if property.is_goal => {}

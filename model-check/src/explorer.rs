@@ -80,7 +80,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 let client = before.clients[usize::from(*script)];
                 let assigned_ids = before.clients.iter().filter(|client| client.id.is_some()).count();
                 event.place = Place::Client(client.id.unwrap_or(ClientId(assigned_ids as u32 + 1)));
-                let request = self.request(*script, client.calls_made - u8::from(client.is_open));
+                // A retry repeats the open call, which `calls_made` already counts.
+                let call_index = if client.is_open { client.calls_made - 1 } else { client.calls_made };
+                let request = self.request(*script, call_index);
                 event.label = request.map(self.views.request).unwrap_or_default();
                 if !self.scope.requests_travel {
                     event.from = Some(event.place);

@@ -92,6 +92,7 @@ impl<N: Node> History<N> {
         clients: &[Client],
     ) -> Vec<Call<'a, N>> {
         let mut calls: Vec<Call<'a, N>> = Vec::new();
+        // For each script: the index in `calls` of its open call, and how many calls it has made.
         let mut open = vec![None; scripts.len()];
         let mut calls_made = vec![0_u64; scripts.len()];
 

@@ -140,6 +140,8 @@ impl Sampler<'_> {
             self.walks += 1;
             self.steps += length;
             self.has_failed = has_failed;
+
+            // A walk without steps uses no budget, so the loop might never end.
             if length == 0 {
                 return;
             }
@@ -156,6 +158,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return (crate::engine::does_not_repeat(), path);
         };
 
+        // Each pass tries to leave out every action, from last to first. One removal can make another
+        // possible, so the passes repeat until the path stops shrinking.
         loop {
             let length = path.len();
             for index in (0..length).rev() {
@@ -179,6 +183,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         for wanted in actions {
             let mut enabled = Vec::new();
             self.enabled(&state, &mut enabled);
+
+            // Leaving out an earlier action may have changed this one, so a similar action can stand in for
+            // it.
             let same = enabled.iter().find(|action| *action == wanted);
             let Some(action) = same.or_else(|| enabled.iter().find(|action| is_alike(action, wanted))) else {
                 continue;

@@ -141,9 +141,6 @@ pub use views::Views;
 mod explorer;
 
 mod engine;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `GoalResult`")]
-pub use self::GoalResult as CameAbout;
 pub use engine::{
     ActionPath, CheckError, Checked, Counterexample, Counts, Engine, GoalResult, Limits, Progress,
 };
@@ -166,6 +163,9 @@ pub use self::ActionPath as Way;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `CrashModel`")]
 pub use self::CrashModel as Cursors;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `GoalResult`")]
+pub use self::GoalResult as CameAbout;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `PathChecker`")]
 pub use self::PathChecker as WayJudge;

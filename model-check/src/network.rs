@@ -103,7 +103,7 @@ impl<N: Node> Network<N> {
     /// Returns one copy of each packet: the one that waits for the fewest records, which can reach every
     /// state that the others can.
     pub(crate) fn distinct(&self) -> impl Iterator<Item = &InFlight<N>> {
-        self.0.chunk_by(|a, b| a.packet.digest == b.packet.digest).map(|alike| &alike[0])
+        self.0.chunk_by(|a, b| a.packet.digest == b.packet.digest).map(|copies| &copies[0])
     }
 
     pub(crate) fn add(&mut self, flight: InFlight<N>) {
@@ -114,15 +114,15 @@ impl<N: Node> Network<N> {
     }
 
     /// Removes the copy of a packet that waits for the fewest records.
-    pub(crate) fn take(&mut self, packet: &Packet<N>) -> Option<InFlight<N>> {
+    pub(crate) fn remove_copy(&mut self, packet: &Packet<N>) -> Option<InFlight<N>> {
         let index = self.0.iter().position(|flight| flight.packet.digest == packet.digest)?;
         let flight = &mut self.0[index];
         flight.copies -= 1;
-        let taken = InFlight { copies: 1, ..flight.clone() };
+        let removed = InFlight { copies: 1, ..flight.clone() };
         if flight.copies == 0 {
             self.0.remove(index);
         }
-        Some(taken)
+        Some(removed)
     }
 
     /// Returns the node's pending outputs in order, each as its position and the number of records that it
@@ -147,6 +147,8 @@ impl<N: Node> Network<N> {
         if awaited_records == 0 && send_order == 0 {
             return;
         }
+
+        // Both numbers count from the sender's first pending record or output, so they shift down.
         for flight in self.0.iter_mut().filter(|flight| flight.packet.from == Place::Node(sender)) {
             flight.awaited_records = flight.awaited_records.saturating_sub(awaited_records);
             flight.send_order = flight.send_order.saturating_sub(send_order);
@@ -183,11 +185,11 @@ impl<N: Node> Network<N> {
         }
 
         self.0.dedup_by(|later, earlier| {
-            let alike = later.key() == earlier.key();
-            if alike {
+            let is_same_key = later.key() == earlier.key();
+            if is_same_key {
                 earlier.copies += later.copies;
             }
-            alike
+            is_same_key
         });
     }
 }

@@ -53,6 +53,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 }
             }
         }
+
+        // Only the goals that the search itself reaches count.
         self.start.reached_goals = 0;
     }
 

@@ -38,13 +38,20 @@ pub(crate) struct StepResult<N: Node> {
     after: Option<Shared<Server<N>>>,
     violation: Option<Arc<Violation>>,
     effects: Effects<N>,
-    /// Each output with the number of unsynced records that it waits for, or `None` for an early send.
-    outputs: Vec<(Arc<Packet<N>>, Option<u32>)>,
+    outputs: Vec<Output<N>>,
     wrote_record: bool,
     /// Whether the node changed, or any timer other than the one that fired.
     is_changed: bool,
     /// The possible combinations of choices, if the step needs one.
     open_choices: Option<Arc<Choosing>>,
+}
+
+/// A message or a response that a step has produced.
+#[derive(Debug)]
+struct Output<N: Node> {
+    packet: Arc<Packet<N>>,
+    /// The number of unsynced records that the packet waits for, or `None` for an early send.
+    awaited_records: Option<u32>,
 }
 
 /// The watch's verdict on a step.
@@ -126,6 +133,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             state.violation.clone_from(&result.violation);
         }
 
+        // A step that ended in a violation has no server to store, and counts as having had an effect.
         let Some(after) = &result.after else { return true };
         let Some(node) = after.node() else { return true };
         if self.has_watch {
@@ -255,19 +263,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Puts the outputs of a step in flight. Returns whether there were any that a node or a waiting client
     /// can receive.
-    fn send_outputs(
-        &self,
-        state: &mut State<N, W>,
-        id: NodeId,
-        outputs: &[(Arc<Packet<N>>, Option<u32>)],
-    ) -> bool {
+    fn send_outputs(&self, state: &mut State<N, W>, id: NodeId, outputs: &[Output<N>]) -> bool {
         let crash_model = &self.scope.cursors;
         // The order of outputs matters only if a crash can still cut them off at any point. With
         // `CrashModel::Records`, it cuts only the records.
         let tracks_send_order = state.budget_left.crashes > 0 && *crash_model != CrashModel::Records;
 
         let mut has_output = false;
-        for (packet, awaited_records) in outputs {
+        for Output { packet, awaited_records } in outputs {
+            // A packet for a node outside the cluster, or for a call that no client awaits, is dropped.
             if let Place::Node(to) = packet.to
                 && (to.0 == 0 || to.0 > self.scope.nodes)
             {
@@ -330,6 +334,7 @@ impl<N: Node> StepResult<N> {
             return result;
         }
 
+        // The step made a choice that had no value. Its combinations are listed only on the first run.
         let all_combinations = if values.is_empty() {
             combinations(&|values| run_step(values).effects.choices().to_vec())
         } else {
@@ -379,7 +384,7 @@ impl<N: Node> StepResult<N> {
             // An output waits for all records before it, unless it is an early send.
             let awaited_records = if may_crash { server.unsynced.len() as u32 } else { 0 };
             let awaited_records = (!effects.is_early(index)).then_some(awaited_records);
-            outputs.push((Packet::new(Place::Node(id), to, content), awaited_records));
+            outputs.push(Output { packet: Packet::new(Place::Node(id), to, content), awaited_records });
         }
 
         let after = Some(Shared::new(server));

@@ -16,7 +16,7 @@ const STATES_TO_TEST: usize = 200;
 /// # Errors
 /// A renamed state has a step that is not the renamed form of a step of the original state.
 pub(crate) fn check_symmetry(start: &AnyState) -> Result<(), CheckError> {
-    let mut known = HashSet::from([fingerprint(start)]);
+    let mut visited = HashSet::from([fingerprint(start)]);
     let mut queue = VecDeque::from([start.clone()]);
     let permutations = permutations(start);
 
@@ -28,7 +28,7 @@ pub(crate) fn check_symmetry(start: &AnyState) -> Result<(), CheckError> {
         }
 
         for successor in successors {
-            if successor.0.violation().is_none() && known.insert(fingerprint(&successor)) {
+            if successor.0.violation().is_none() && visited.insert(fingerprint(&successor)) {
                 queue.push_back(successor);
             }
         }
@@ -42,15 +42,17 @@ fn check_commutes(
     successors: &[AnyState],
     permutation: &Permutation,
 ) -> Result<(), CheckError> {
+    // Stepping first and renaming afterwards gives the expected states.
     let mut expected: Vec<_> = successors
         .iter()
         .filter_map(|successor| renamed(successor, permutation))
         .map(|successor| fingerprint(&successor))
         .collect();
 
+    // Renaming first must lead to the same states. Each expected state can be matched only once.
     let renamed_state = renamed(state, permutation).ok_or(CheckError::NoSymmetry)?;
     for (action, successor) in steps(&renamed_state) {
-        if let Some(index) = expected.iter().position(|known| *known == fingerprint(&successor)) {
+        if let Some(index) = expected.iter().position(|other| *other == fingerprint(&successor)) {
             expected.swap_remove(index);
         } else if successor.0.violation().is_none() {
             return Err(CheckError::TellsNodesApart(renamed_state.0.details().describe_action(action)));

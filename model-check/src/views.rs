@@ -90,6 +90,7 @@ pub(crate) fn with_changes(before: &[Section], after: &[Section]) -> String {
             continue;
         }
 
+        // Each new line cancels one equal old line. The old lines that remain were removed.
         let mut removed = old.clone();
         let mut current = String::new();
         for line in new {

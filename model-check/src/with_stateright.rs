@@ -197,6 +197,7 @@ impl Model for AnyCluster {
         }
 
         let action_count = state.0.action_count();
+        // Offering no actions ends the search here. It is incomplete only if the state had successors.
         if self.depth_limit == Some(*depth) || self.stop.is_requested.load(Ordering::Relaxed) {
             if action_count > 0 {
                 self.stop.is_truncated.store(true, Ordering::Relaxed);
@@ -208,7 +209,8 @@ impl Model for AnyCluster {
     }
 
     fn next_state(&self, reached: &StateAtDepth, action: AnyAction) -> Option<StateAtDepth> {
-        let depth = reached.depth + u64::from(self.depth_limit.is_some());
+        // The depth is counted only if there is a limit to compare it with.
+        let depth = if self.depth_limit.is_some() { reached.depth + 1 } else { reached.depth };
         Some(self.reached(reached.state.0.successor(action.action_index)?, depth))
     }
 
@@ -448,6 +450,7 @@ fn join_workers(
             }
         });
 
+        // A worker's panic is raised only after the watcher is told to stop, or the scope would never end.
         let ends: Vec<_> = workers.into_iter().map(thread::JoinHandle::join).collect();
         is_over.store(true, Ordering::Relaxed);
         watcher.thread().unpark();
