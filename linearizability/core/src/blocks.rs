@@ -4,9 +4,9 @@
 //! If a value was written once, each read of it identifies its write. The write, its reads, the swap or
 //! append that replaced it, the reads of *that* value, and so on, are consecutive in every linearization.
 //! They form a *block*, which takes effect like one operation. Only the order of the blocks remains to be
-//! found, and most blocks are alike: they overwrite any value, and leave one that no later operation needs.
-//! So the search has almost no choices, for any number of clients or lost responses: an unanswered write took
-//! effect if some operation saw it, and need not have otherwise.
+//! found, and most blocks have the same effect: they overwrite any value, and leave one that no later
+//! operation needs. So the search has almost no choices, for any number of clients or lost responses: an
+//! unanswered write took effect if some operation saw it, and need not have otherwise.
 //!
 //! The hard cases are values that were written more than once, above all the null of each delete. Their reads
 //! stay separate operations, and so do failed swaps, unless the key certainly held a different value.

@@ -18,7 +18,8 @@ struct Page<'a> {
     stuck: Option<usize>,
     /// The few operations that contradict each other, the stuck one among them.
     counterexample: Vec<usize>,
-    /// The operations that are drawn together above the lanes; see [`together`].
+    /// The operations that are drawn together above the lanes, as (operation, rank of its call, rank of its
+    /// return); see [`together`].
     together: Vec<(usize, usize, usize)>,
     /// The clients' names in the file, in lane order.
     clients: Vec<String>,

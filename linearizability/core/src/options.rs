@@ -71,7 +71,11 @@ impl Options {
     /// Starts the clock, unless it runs already. All checks that are given the result, or a clone of it,
     /// share one timeout.
     pub fn started(&self) -> Self {
-        Options { since: self.since.or_else(|| self.timeout.map(|_| Instant::now())), ..self.clone() }
+        let mut options = self.clone();
+        if options.since.is_none() && options.timeout.is_some() {
+            options.since = Some(Instant::now());
+        }
+        options
     }
 
     /// Returns the memory or time bound that work holding `bytes` has reached, if any. Every part of a check

@@ -194,7 +194,8 @@ impl<'a, K: Mask> Search<'a, K> {
         }
     }
 
-    /// Begins with the next stage, if the last one left anything out.
+    /// Resets the search for the next stage. Returns false if there is none, because the last stage left
+    /// nothing out.
     fn begin(&mut self) -> bool {
         let Some(stage) = self.stages.advance(self.transitions.states()) else { return false };
         let kinds = &self.window.kinds;
@@ -223,8 +224,9 @@ impl<'a, K: Mask> Search<'a, K> {
         self.stages.is_held_back = true;
     }
 
-    /// Settles a new configuration and lists what to try in it; true when everything is linearized. A
-    /// configuration that leads nowhere new gets no candidates.
+    /// Advances to the blocking return, linearizing eager reads on the way, and pushes a frame with the
+    /// candidates there. A configuration that was entered before gets no candidates. Returns true if the
+    /// order is a complete linearization.
     fn enter(&mut self) -> bool {
         loop {
             self.advance();
@@ -248,6 +250,8 @@ impl<'a, K: Mask> Search<'a, K> {
         let mut is_incomplete = false;
         if is_new {
             self.list_candidates();
+            // Unanswered operations are listed only once the answered ones have failed, except in call order,
+            // where `list_candidates` has sorted them in already.
             is_incomplete = self.rules.sequence != Sequence::EarliestCall && self.may_take_unanswered();
         }
 
@@ -310,6 +314,7 @@ impl<'a, K: Mask> Search<'a, K> {
         self.at.state = frame.at.state;
         self.at.in_a_row = frame.at.in_a_row;
 
+        // Unanswered operations that took effect since then become available again.
         for &operation in &self.order[frame.order..] {
             if self.window.is_unanswered(operation) {
                 self.unanswered.put_back(self.window.slots[operation as usize]);
@@ -317,6 +322,7 @@ impl<'a, K: Mask> Search<'a, K> {
         }
         self.order.truncate(frame.order);
 
+        // Undo the events that `advance` has processed since then, latest first.
         while self.at.event > target {
             self.at.event -= 1;
             match self.window.events[self.at.event] {
@@ -458,6 +464,7 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
     fn run(&mut self, steps: u64) -> Outcome {
         let end = self.steps.saturating_add(steps);
         while self.steps < end {
+            // No frame is left, so the current stage has failed, or none has begun.
             if self.frames.is_empty() {
                 if !self.begin() {
                     return Outcome::Exhausted;
@@ -477,6 +484,8 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
             self.steps += 1;
             let step =
                 self.transitions.step(frame.at.state, self.window.classes[operation as usize], frame.branch);
+            // A nondeterministic model may have several next states. Stay on this candidate until all of them
+            // were tried.
             if let Some((_, More::Yes)) = step {
                 frame.branch += 1;
             } else {
@@ -484,6 +493,7 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
                 frame.branch = 0;
             }
 
+            // The candidate is possible: restore the frame's configuration, and descend from it.
             if let Some((state, _)) = step {
                 self.return_to_last();
                 self.linearize(operation, state);

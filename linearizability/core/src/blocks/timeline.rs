@@ -207,8 +207,11 @@ impl States {
     fn new(chains: &Chains<'_>, tight: &[Miss], begins_early: impl Fn(&Block) -> bool) -> Self {
         let mut next = OTHER;
         let mut number = |is_named: bool| {
-            next += u32::from(is_named);
-            if is_named { next } else { OTHER }
+            if !is_named {
+                return OTHER;
+            }
+            next += 1;
+            next
         };
 
         let mut is_named = vec![false; chains.replaced_by.len()];

@@ -88,10 +88,11 @@ impl Lifetimes {
             match operation.class.answer {
                 Answer::Value(Symbol::NONE) => empties.push(Empty { take: local, call, returned }),
                 Answer::Value(value) => {
+                    // A take of a value that was never put is a violation by itself.
                     let Some(&number) = numbers.get(&value.0) else {
                         return Err(Shortcut::Core(vec![local]));
                     };
-                    lifetimes[number as usize].taken(local, call, returned)?;
+                    lifetimes[number as usize].record_take(local, call, returned)?;
                 }
                 _ => unanswered.push((call, local)),
             }
@@ -112,7 +113,9 @@ pub(super) fn refuted(core: Vec<u32>) -> Shortcut {
 }
 
 impl Lifetime {
-    fn taken(&mut self, take: u32, call: u64, returned: u64) -> Result<(), Shortcut> {
+    /// Records the operation that took this value. Fails with a core if the value was taken twice, or the
+    /// take returned before the put was called.
+    fn record_take(&mut self, take: u32, call: u64, returned: u64) -> Result<(), Shortcut> {
         if let Some(other) = self.take {
             return Err(Shortcut::Core(vec![self.put, other, take]));
         }
@@ -147,6 +150,7 @@ pub(super) struct Covered {
 
 impl Covered {
     pub(super) fn add(&mut self, (mut start, mut end): (u64, u64)) {
+        // Merge with an earlier interval that overlaps this one, then absorb all that start inside it.
         if let Some((&before, &its_end)) = self.intervals.range(..=start).next_back()
             && (its_end > start || before == start)
         {

@@ -5,6 +5,7 @@ use super::{
 };
 use crate::{DataType, History, Op, Output, Value, history::Start};
 
+/// Defines `AnyObject` and `AnyState` with a variant for each named object, and dispatches [`Object`] to it.
 macro_rules! any_object {
     ($($name:ident)*) => {
         #[derive(Clone, Debug)]
@@ -60,18 +61,7 @@ macro_rules! any_object {
             }
 
             fn heap_bytes(&self, state: &AnyState) -> usize {
-                match state {
-                    AnyState::Queue(values) | AnyState::PriorityQueue(values) | AnyState::WholeSet(values) => {
-                        values.capacity() * size_of::<Value>()
-                    }
-                    AnyState::Bank(balances) | AnyState::Accounts((_, balances)) => size_of_val(&balances[..]),
-                    AnyState::KeyValue(Some(Value::Text(text))) => text.len(),
-                    // A chain shares all its links but the last with other states.
-                    AnyState::Stack(_) | AnyState::AppendLog(_) => 2 * size_of::<Value>(),
-                    // The nodes of a tree, and the links of one change.
-                    AnyState::Etcd(store) => 64 * (store.keys.len() + 6),
-                    _ => 0,
-                }
+                state.heap_bytes()
             }
 
             fn ops_to_rebuild(&self, state: &AnyState) -> Option<Vec<Op>> {
@@ -95,16 +85,35 @@ any_object! {
     Versioned Etcd
 }
 
+impl AnyState {
+    /// Estimates the heap bytes that this state does not share with other states.
+    fn heap_bytes(&self) -> usize {
+        match self {
+            AnyState::Queue(values) | AnyState::PriorityQueue(values) | AnyState::WholeSet(values) => {
+                values.capacity() * size_of::<Value>()
+            }
+            AnyState::Bank(balances) | AnyState::Accounts((_, balances)) => size_of_val(&balances[..]),
+            AnyState::KeyValue(Some(Value::Text(text))) => text.len(),
+            // A chain shares all its links but the last with other states. A link is about two values large.
+            AnyState::Stack(_) | AnyState::AppendLog(_) => 2 * size_of::<Value>(),
+            AnyState::Etcd(store) => store.heap_bytes(),
+            _ => 0,
+        }
+    }
+}
+
 impl AnyObject {
     /// Returns the model of the objects that a history is about.
     pub(crate) fn of(history: &History) -> Self {
         let accounts = history.accounts();
         match (history.data_type(), history.start()) {
+            // Jepsen's banks have arbitrary initial balances, which the history may leave unknown.
             (DataType::Bank, Start::Open) => AnyObject::Accounts(Accounts { balances: None, accounts }),
             (DataType::Bank, Start::Balances(balances)) => {
                 AnyObject::Accounts(Accounts { balances: Some(balances.to_vec()), accounts })
             }
             (DataType::EtcdStore, _) => AnyObject::Etcd(Etcd::of(history)),
+            // A read of the whole set connects the elements, so they cannot be checked one by one.
             (DataType::Set, _) if history.is_read_whole() => AnyObject::WholeSet(WholeSet),
             (data_type, _) => AnyObject::new(data_type, history.initial(), accounts),
         }

@@ -27,9 +27,11 @@ impl Object for Bank {
         match *op {
             Op::Transfer { from, to, amount } => {
                 let (from, to, amount) = (from as usize, to as usize, i64::from(amount));
+                // A transfer that would overdraw the account is refused, and moves nothing.
                 if *state.get(from)? < amount {
                     return Some((state.clone(), Output::Bool(false)));
                 }
+
                 let mut after = state.clone();
                 after[from] -= amount;
                 *after.get_mut(to)? += amount;
@@ -47,7 +49,8 @@ impl Object for Bank {
     /// response.
     fn answered(&self, state: &Vec<i64>, op: &Op, output: Option<&Output>) -> Option<Vec<i64>> {
         let (after, answer) = self.apply(state, op)?;
-        // A transfer that took effect had sufficient funds.
+        // A null response only says that the transfer took effect. This bank allows no overdraft, so that is
+        // the same as reporting sufficient funds.
         let reported = match (op, output) {
             (Op::Transfer { .. }, Some(Output::Null)) => Some(&Output::Bool(true)),
             _ => output,
@@ -58,6 +61,7 @@ impl Object for Bank {
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {
         match op {
             Op::Read => true,
+            // A transfer moves nothing if it is refused, stays within one account, or has no amount.
             Op::Transfer { from, to, amount } => {
                 output == Some(&Output::Bool(false)) || from == to || *amount == 0
             }

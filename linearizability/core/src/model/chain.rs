@@ -17,7 +17,9 @@ pub struct Chain(Option<Arc<Node>>);
 struct Node {
     last: Value,
     rest: Chain,
+    /// The number of elements up to and including `last`.
     length: usize,
+    /// The hash of all those elements, so that hashing a chain takes constant time.
     hash: u64,
 }
 
@@ -36,17 +38,17 @@ impl Chain {
         self.0.as_ref().map(|node| (node.rest.clone(), &node.last))
     }
 
-    /// Returns how many elements it has.
+    /// Returns the number of elements.
     pub fn len(&self) -> usize {
         self.0.as_ref().map_or(0, |node| node.length)
     }
 
-    /// Returns whether it is empty.
+    /// Returns whether the chain is empty.
     pub fn is_empty(&self) -> bool {
         self.0.is_none()
     }
 
-    /// Returns its elements, last one first.
+    /// Returns the elements, last one first.
     pub fn iter_from_last(&self) -> impl Iterator<Item = &Value> {
         let mut next = self.0.as_ref();
         std::iter::from_fn(move || {
@@ -56,7 +58,7 @@ impl Chain {
         })
     }
 
-    /// Returns its elements, first one first.
+    /// Returns the elements, first one first.
     pub fn to_vec(&self) -> Vec<Value> {
         let mut values = self.iter_from_last().cloned().collect::<Vec<_>>();
         values.reverse();
@@ -75,7 +77,10 @@ impl PartialEq for Chain {
         loop {
             match (&mine.0, &theirs.0) {
                 (None, None) => return true,
+                // From a shared node on, the chains are identical.
                 (Some(a), Some(b)) if Arc::ptr_eq(a, b) => return true,
+                // Different hashes or lengths rule out equality at once. Equal hashes may be a collision, so
+                // the rest is still compared.
                 (Some(a), Some(b)) if a.hash == b.hash && a.length == b.length && a.last == b.last => {
                     mine = &a.rest;
                     theirs = &b.rest;
@@ -94,13 +99,14 @@ impl Hash for Chain {
     }
 }
 
-/// A long chain must not be dropped by recursion.
+/// Frees the nodes in a loop, because the default recursive drop would overflow the stack on a long chain.
 impl Drop for Chain {
     fn drop(&mut self) {
         let mut next = self.0.take();
         while let Some(node) = next {
             match Arc::try_unwrap(node) {
                 Ok(mut node) => next = node.rest.0.take(),
+                // Another chain shares this node, and keeps the rest alive.
                 Err(_) => return,
             }
         }

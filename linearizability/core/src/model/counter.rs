@@ -37,18 +37,23 @@ impl Object for Counter {
     }
 }
 
-/// Returns whether a response is correct. An increment may return the new value, the old value, or neither.
+/// Returns whether the `reported` response agrees with the model's `answer`. An increment may report null,
+/// or a number: the new value for `inc`, and the old value for `fetch-add`.
 pub(super) fn is_valid_response(
     op: &Op,
     reported: Option<&Output>,
     answer: &Output,
     [before, after]: [i64; 2],
 ) -> bool {
-    let sum = match op {
+    let Some(reported) = reported else { return true };
+    if reported == answer {
+        return true;
+    }
+
+    // The model answers null to every increment, so a reported number is compared here.
+    let expected = match op {
         Op::Inc(_) => after,
         _ => before,
     };
-    reported.is_none_or(|reported| {
-        reported == answer || *answer == Output::Null && *reported == Output::Value(sum.into())
-    })
+    *answer == Output::Null && *reported == Output::Value(expected.into())
 }

@@ -37,19 +37,24 @@ impl Object for KeyValue {
     /// response.
     fn answered(&self, state: &Option<Value>, op: &Op, output: Option<&Output>) -> Option<Option<Value>> {
         let (after, answer) = self.apply(state, op)?;
+
+        // An increment may report the number before or after it, as on a counter.
         if let Op::Inc(_) | Op::FetchAdd(_) = op {
             let sums = [number(state.as_ref())?, number(after.as_ref())?];
             return is_valid_response(op, output, &answer, sums).then_some(after);
         }
-        let is_count = |output: &Output| {
+
+        // A delete may report how many keys it removed: 1 if the key existed, and otherwise 0.
+        let is_delete_count = |output: &Output| {
             *op == Op::Delete && *output == Output::Value(i64::from(state.is_some()).into())
         };
-        output.is_none_or(|output| *output == answer || is_count(output)).then_some(after)
+        output.is_none_or(|output| *output == answer || is_delete_count(output)).then_some(after)
     }
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {
         match op {
             Op::Read | Op::Get => true,
+            // Only a compare-and-set that is known to have failed leaves every state unchanged.
             Op::Cas { .. } => output == Some(&Output::Bool(false)),
             _ => false,
         }
@@ -75,8 +80,10 @@ fn number(state: Option<&Value>) -> Option<i64> {
     }
 }
 
+/// Concatenates the stored value and `value` as text. A missing key counts as the empty string.
 fn appended(state: Option<&Value>, value: &Value) -> Value {
     match (state, value) {
+        // The first two cases are shortcuts for values that are text already.
         (None, Value::Text(value)) => Value::Text(value.clone()),
         (Some(Value::Text(text)), Value::Text(value)) => [&**text, value].concat().into(),
         (state, value) => (state.map(Value::characters).unwrap_or_default() + &value.characters()).into(),

@@ -46,12 +46,15 @@ impl Object for ReentrantLock {
     fn apply(&self, state: &Self::State, op: &Op) -> Option<(Self::State, Output)> {
         let after = match (op, state) {
             (Op::Acquire { owner }, None) => Some((owner.clone(), 1)),
+            // The holder may acquire the lock again, which raises its hold count.
             (Op::Acquire { owner }, Some((holder, times))) if holder == owner => {
                 Some((owner.clone(), times + 1))
             }
+            // The release that matches the first acquisition frees the lock.
             (Op::Release { owner }, Some((holder, times))) if holder == owner => {
                 (*times > 1).then(|| (owner.clone(), times - 1))
             }
+            // Another owner holds the lock, or a free lock is released: the operation is refused.
             (Op::Acquire { .. } | Op::Release { .. }, _) => {
                 return Some((state.clone(), Output::Bool(false)));
             }
@@ -90,6 +93,7 @@ impl Object for FencedLock {
     fn apply(&self, (holder, last): &Self::State, op: &Op) -> Option<(Self::State, Output)> {
         match op {
             Op::Acquire { owner } if holder.is_none() => {
+                // Assume the least possible token. `answered` replaces it if the response has one.
                 let fence = last.saturating_add(1);
                 Some(((Some(owner.clone()), fence), Output::Value(fence.into())))
             }
@@ -105,12 +109,14 @@ impl Object for FencedLock {
     fn answered(&self, state: &Self::State, op: &Op, output: Option<&Output>) -> Option<Self::State> {
         let (after, answer) = self.apply(state, op)?;
         match (&answer, output) {
+            // The lock was granted with a token, which must exceed all earlier ones.
             (Output::Value(_), Some(Output::Value(Value::Number(fence)))) => {
                 let (_, last_fence) = *state;
                 let (holder, _) = after;
                 (*fence > last_fence).then_some((holder, *fence))
             }
-            (Output::Value(_), Some(Output::Bool(got))) => got.then_some(after),
+            // The lock was free, so a response without a token must report success.
+            (Output::Value(_), Some(Output::Bool(is_granted))) => is_granted.then_some(after),
             (answer, output) => output.is_none_or(|output| output == answer).then_some(after),
         }
     }

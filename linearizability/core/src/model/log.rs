@@ -21,7 +21,7 @@ impl Object for AppendLog {
         }
     }
 
-    /// Compares a read from its end, because most logs differ there or in length.
+    /// Compares a read with the log in place and from the end, because most logs differ there or in length.
     fn answered(&self, state: &Chain, op: &Op, output: Option<&Output>) -> Option<Chain> {
         match (op, output) {
             (Op::Read, Some(Output::Array(values))) => {

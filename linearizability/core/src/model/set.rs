@@ -30,6 +30,7 @@ impl Object for Set {
     }
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {
+        // An `add` or `remove` that returns false found nothing to change.
         matches!(op, Op::Contains(_)) || output == Some(&Output::Bool(false))
     }
 
@@ -38,7 +39,8 @@ impl Object for Set {
     }
 }
 
-/// Returns whether a response is correct, or only acknowledges the change.
+/// Returns whether the `reported` response agrees with the model's `answer`. An `add` or `remove` may report
+/// null, which does not say whether it changed the set.
 fn is_valid_response(op: &Op, reported: Option<&Output>, answer: &Output) -> bool {
     let is_change = matches!(op, Op::Add(_) | Op::Remove(_));
     reported.is_none_or(|reported| reported == answer || is_change && *reported == Output::Null)
@@ -77,6 +79,7 @@ impl Object for WholeSet {
     }
 
     fn answered(&self, state: &Vec<Value>, op: &Op, output: Option<&Output>) -> Option<Vec<Value>> {
+        // Compare a read in place, because `apply` would copy the set twice even for a mismatch.
         if let (Op::Read, Some(Output::Array(values))) = (op, output) {
             return (state == values).then(|| state.clone());
         }

@@ -7,27 +7,39 @@ use crate::{Op, Output, Value};
 pub(crate) struct Versioned(pub(super) KeyValue);
 
 impl Object for Versioned {
+    /// The value of the key, and its version.
     type State = (Option<Value>, i64);
 
     fn initial(&self) -> Self::State {
         (self.0.initial(), 0)
     }
 
-    fn apply(&self, state @ (stored, current): &Self::State, op: &Op) -> Option<(Self::State, Output)> {
+    fn apply(
+        &self,
+        state @ (stored, current_version): &Self::State,
+        op: &Op,
+    ) -> Option<(Self::State, Output)> {
         let (after, output) = match op {
             Op::GetVersioned => {
-                let found = stored.clone().map(|value| Output::Array(vec![value, (*current).into()]));
+                let found = stored.clone().map(|value| Output::Array(vec![value, (*current_version).into()]));
                 (stored.clone(), found.unwrap_or(Output::Null))
             }
-            Op::PutIfVersion { version, .. } | Op::CasIfVersion { version, .. } if version != current => {
+            // A conditional write fails if the key is at another version. Past this arm, the versions match.
+            Op::PutIfVersion { version, .. } | Op::CasIfVersion { version, .. }
+                if version != current_version =>
+            {
                 return Some((state.clone(), Output::Bool(false)));
             }
             Op::PutIfVersion { value, .. } => (Some(value.clone()), Output::Bool(true)),
             Op::CasIfVersion { from, to, .. } => self.0.apply(stored, &Op::cas(from.clone(), to.clone()))?,
+            // All other operations behave as on a key without versions.
             plain => self.0.apply(stored, plain)?,
         };
-        let writes = i64::from(!self.is_read_only(op, Some(&output)));
-        Some(((after, current + writes), output))
+
+        // Every write advances the version, even if it stores the same value again.
+        let is_write = !self.is_read_only(op, Some(&output));
+        let next_version = if is_write { current_version + 1 } else { *current_version };
+        Some(((after, next_version), output))
     }
 
     /// Returns the next state if the operation can give the recorded `output`, which is `None` without a

@@ -21,13 +21,13 @@ pub(crate) type Configuration<K> = (u32, u32, K);
 /// The information about unanswered operations that distinguishes two configurations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Memory {
-    /// Nothing.
+    /// None: configurations are equal whichever unanswered operations took effect.
     Alike,
     /// How many of each kind remain.
     Left,
     /// How many of each kind were used. A visit that used no fewer than an earlier one is skipped.
     Fewest,
-    /// Like `Fewest`, where the set of them fits a word.
+    /// Like `Fewest`, but with the used operations as a bit set in one word.
     Within,
 }
 
@@ -42,11 +42,11 @@ enum Configurations<K> {
     Alike(FastSet<Configuration<K>>),
     /// Stores with each configuration how many unanswered operations of each kind remain.
     Left { set: FastSet<(Configuration<K>, Box<[u32]>)>, bytes: usize },
-    /// For each, how many operations of each kind without a response took effect on the way. Only the least
-    /// counts are kept: none has at least as many of every kind as another.
+    /// Stores with each configuration how many operations of each kind without a response took effect on the
+    /// way. Only the least counts are kept: none has at least as many of every kind as another.
     Fewest { counts: FastMap<Configuration<K>, Vec<Box<[u32]>>>, bytes: usize },
-    /// For each, the sets of operations without a response that took effect on the way: the first set, and
-    /// the others. None is within another.
+    /// Stores with each configuration the sets of operations without a response that took effect on the way:
+    /// the first set, and the others. None is within another.
     Within { sets: FastMap<Configuration<K>, (u64, Vec<u64>)>, bytes: usize },
 }
 
@@ -86,44 +86,48 @@ impl<K: Mask> Seen<K> {
                 is_new
             }
             Configurations::Fewest { counts, bytes } => {
-                let taken = unanswered.taken();
+                let used = unanswered.taken();
                 let is_within =
                     |few: &[u32], many: &[u32]| few.iter().zip(many).all(|(few, many)| few <= many);
-                let known = counts.entry(configuration).or_default();
-                if known.iter().any(|fewer| is_within(fewer, taken)) {
+                let visits = counts.entry(configuration).or_default();
+                // An earlier visit that used no more of any kind had all the choices that this one has.
+                if visits.iter().any(|fewer| is_within(fewer, used)) {
                     return false;
                 }
 
-                let size = |known: &Vec<Box<[u32]>>| {
-                    block(known.capacity() * size_of::<Box<[u32]>>())
-                        + known.len() * block(size_of_val(taken))
+                let size = |visits: &Vec<Box<[u32]>>| {
+                    block(visits.capacity() * size_of::<Box<[u32]>>())
+                        + visits.len() * block(size_of_val(used))
                 };
-                *bytes -= size(known);
-                known.retain(|more| !is_within(taken, more));
-                known.push(taken.into());
-                *bytes += size(known);
+                // This visit replaces the earlier ones that used at least as many of every kind.
+                *bytes -= size(visits);
+                visits.retain(|more| !is_within(used, more));
+                visits.push(used.into());
+                *bytes += size(visits);
                 true
             }
             Configurations::Within { sets, bytes } => {
-                let taken = kinds.set(unanswered.taken());
+                // The same rule on bit sets. The first set is stored inline, so a single visit allocates no
+                // list.
+                let used = kinds.set(unanswered.taken());
                 let is_within = |few: u64, many: u64| few & !many == 0;
                 let (first, others) = match sets.entry(configuration) {
-                    Entry::Occupied(known) => known.into_mut(),
+                    Entry::Occupied(visits) => visits.into_mut(),
                     Entry::Vacant(vacant) => {
-                        vacant.insert((taken, Vec::new()));
+                        vacant.insert((used, Vec::new()));
                         return true;
                     }
                 };
-                if is_within(*first, taken) || others.iter().any(|&fewer| is_within(fewer, taken)) {
+                if is_within(*first, used) || others.iter().any(|&fewer| is_within(fewer, used)) {
                     return false;
                 }
 
                 *bytes -= block(others.capacity() * size_of::<u64>());
-                others.retain(|&more| !is_within(taken, more));
-                if is_within(taken, *first) {
-                    *first = taken;
+                others.retain(|&more| !is_within(used, more));
+                if is_within(used, *first) {
+                    *first = used;
                 } else {
-                    others.push(taken);
+                    others.push(used);
                 }
                 *bytes += block(others.capacity() * size_of::<u64>());
                 true

@@ -38,6 +38,7 @@ impl Unanswered {
         self.change(kind, |called, _| *called -= 1);
     }
 
+    /// Records that one operation of this kind took effect. `put_back` undoes that.
     pub(crate) fn take(&mut self, kind: u32) {
         self.change(kind, |_, taken| *taken += 1);
     }
@@ -46,6 +47,7 @@ impl Unanswered {
         self.change(kind, |_, taken| *taken -= 1);
     }
 
+    /// Applies `change` to a kind's counts (called, taken), and updates the summaries derived from them.
     fn change(&mut self, kind: u32, change: impl FnOnce(&mut u32, &mut u32)) {
         let index = kind as usize;
         let called = &mut self.called[index];
@@ -61,6 +63,7 @@ impl Unanswered {
             self.used_up = self.used_up + u32::from(is_used_up) - u32::from(was_used_up);
         }
 
+        // Without a limit, a kind stays available from its first call on.
         let bit = 1 << (index % 64);
         if is_left || self.is_unlimited && *called > 0 {
             self.left[index / 64] |= bit;
@@ -76,7 +79,7 @@ impl Unanswered {
         taken.min(called - 1)
     }
 
-    /// Returns whether any is left.
+    /// Returns whether any called operation has not taken effect.
     pub(crate) fn is_any_left(&self) -> bool {
         self.kinds_left > 0
     }
@@ -100,6 +103,7 @@ impl Unanswered {
         })
     }
 
+    /// Returns how many operations of each kind took effect.
     pub(crate) fn taken(&self) -> &[u32] {
         &self.taken
     }

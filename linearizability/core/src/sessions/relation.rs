@@ -236,7 +236,7 @@ impl<'f> Relation<'f> {
             self.for_each_step(node, known, |next_link, next| {
                 let continues_session = link == Link::Session && next_link == Link::Session;
                 let target = index_of(next, next_link);
-                let cost = cost + u32::from(!continues_session);
+                let cost = if continues_session { cost } else { cost + 1 };
                 if cost < visits[target].cost {
                     let step = Some(Step { from: node, to: next, link: next_link });
                     visits[target] = Visit { cost, before: current, step };

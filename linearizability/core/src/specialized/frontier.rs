@@ -127,22 +127,32 @@ pub(super) struct Moment {
 /// The orders of all configurations, as lists that share their beginnings.
 #[derive(Default)]
 pub(super) struct Trails {
+    /// The moment that new entries get.
     pub(super) now: Moment,
-    /// Each entry is (moment, operation, index of the previous entry).
-    entries: Vec<(Moment, u32, Option<u32>)>,
+    entries: Vec<TrailEntry>,
+}
+
+/// One linearized operation of an order.
+#[derive(Clone, Copy)]
+struct TrailEntry {
+    moment: Moment,
+    operation: u32,
+    /// The index of the entry before it in the order.
+    previous: Option<u32>,
 }
 
 impl Trails {
+    /// Appends an operation to the order that ends with the entry `last`, and points `last` at it.
     pub(super) fn push(&mut self, last: &mut Option<u32>, operation: u32) {
-        self.entries.push((self.now, operation, *last));
+        self.entries.push(TrailEntry { moment: self.now, operation, previous: *last });
         *last = Some(self.entries.len() as u32 - 1);
     }
 
     /// Returns the order that ends with the entry `last`.
     pub(super) fn until(&self, last: Option<u32>) -> Vec<(Moment, u32)> {
-        let entry = |number: Option<u32>| Some(self.entries[number? as usize]);
-        let backwards = std::iter::successors(entry(last), |&(_, _, previous)| entry(previous));
-        let mut order = backwards.map(|(moment, operation, _)| (moment, operation)).collect::<Vec<_>>();
+        let entry_at = |number: Option<u32>| Some(self.entries[number? as usize]);
+        let backwards = std::iter::successors(entry_at(last), |entry| entry_at(entry.previous));
+        let mut order = backwards.map(|entry| (entry.moment, entry.operation)).collect::<Vec<_>>();
         order.reverse();
         order
     }
@@ -176,7 +186,7 @@ pub(super) struct Stepper {
     pub(super) trails: Trails,
     /// Whether `keep` has made no difference so far.
     pub(super) is_exact: bool,
-    /// The steps since they were last taken from here.
+    /// The steps of work since the sweep last collected and reset this count.
     pub(super) steps: u64,
 }
 
@@ -201,13 +211,15 @@ impl Stepper {
         calls: &Calls,
         index: usize,
     ) -> Option<()> {
+        // Configurations that have linearized the returning operation stay in the frontier. The others must
+        // linearize it now, possibly after other open operations.
         let is_linearized = |at: &Configuration, index: usize| at.linearized >> index & 1 == 1;
         let mut waiting = frontier.extract_if(.., |at| !is_linearized(at, index)).collect::<Vec<_>>();
         let mut next = Vec::new();
         let mut expanded = 0;
 
-        // Those with the fewest operations come first, so all paths to a configuration are merged before it
-        // is expanded.
+        // Configurations with the fewest operations come first, so all paths to a configuration are merged
+        // before it is expanded.
         while let Some(first) =
             (0..waiting.len()).min_by_key(|&number| waiting[number].linearized.count_ones())
         {
@@ -233,6 +245,7 @@ impl Stepper {
             }
         }
 
+        // The operation is no longer open, so its bit leaves every mask.
         for at in frontier {
             at.linearized = without(at.linearized, index);
         }
@@ -329,8 +342,8 @@ impl Stepper {
         }
     }
 
-    /// Adds a configuration unless a known one subsumes it. Among those that are alike, `keep` decides which
-    /// stay.
+    /// Adds a configuration to `known` unless one there subsumes it. Among configurations with the same
+    /// holder and the same linearized operations, `keep` decides which stay.
     fn insert(&mut self, known: &mut Vec<Configuration>, new: Configuration) {
         self.steps += 1 + known.len() as u64 / 32;
         if known.iter().any(|old| old.subsumes(&new)) {
@@ -338,18 +351,21 @@ impl Stepper {
         }
         known.retain(|old| !new.subsumes(old));
 
-        let alike = (0..known.len()).filter(|&number| known[number].is_like(&new));
+        // Find the similar configuration that used the most unanswered operations: it is the one to replace.
+        let similar = (0..known.len()).filter(|&number| known[number].is_like(&new));
         let cost = |at: &Configuration| at.used.iter().sum::<u32>();
-        let count = alike.clone().count();
-        let Some(costliest) = alike.max_by_key(|&number| cost(&known[number])) else {
+        let count = similar.clone().count();
+        let Some(costliest) = similar.max_by_key(|&number| cost(&known[number])) else {
             return known.push(new);
         };
 
         let old = &mut known[costliest];
         match self.keep {
             Keep::Cheapest(max) if count < max => return known.push(new),
+            // The limit is reached, so the costlier of the two is dropped.
             Keep::Cheapest(_) if cost(&new) < cost(old) => *old = new,
             Keep::Cheapest(_) => {}
+            // Merge the two into a configuration that subsumes both.
             Keep::Common => {
                 old.state.fence = old.state.fence.min(new.state.fence);
                 old.used = old.used.iter().zip(&*new.used).map(|(old, new)| *old.min(new)).collect()

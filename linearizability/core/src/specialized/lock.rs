@@ -21,10 +21,18 @@ pub(super) struct Sweep<'a> {
     /// The index of each owner. A plain lock has none, and all its clients count as owner 0.
     owners: FastMap<Symbol, u32>,
     pass: Pass,
-    /// The latest return that any pass came to, as an event and as an operation.
-    furthest: (usize, u32),
+    /// The latest return that any pass came to.
+    furthest: Return,
 }
 
+/// The return of an operation. Returns are ordered by their indices in `Sweep::events`.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Return {
+    event: usize,
+    operation: u32,
+}
+
+/// One sweep over the events, with one [`Keep`] policy.
 struct Pass {
     event: usize,
     calls: Calls,
@@ -58,23 +66,27 @@ impl<'a> Sweep<'a> {
         }
 
         let pass = Pass::new(Keep::Cheapest(1), data_type, owners.len());
-        Some(Sweep { operations, events: operations.events(), owners, pass, furthest: (0, 0) })
+        Some(Sweep { operations, events: operations.events(), owners, pass, furthest: Return::default() })
     }
 
-    /// Returns `None` if the response is not understood, or too many operations are open.
+    /// Processes a call. Returns `None` if its response is not understood, or too many operations are open.
     fn call(&mut self, operation: u32) -> Option<()> {
         let Pass { calls, frontier, stepper, .. } = &mut self.pass;
         let history = self.operations.history;
         let packed = self.operations.get(operation);
         let owner = self.owners.get(&packed.class.arguments[0]).copied().unwrap_or(0);
         let is_reentrant = history.data_type() == DataType::ReentrantLock;
-        let action = match (packed.class.function == Function::Acquire, packed.class.answer) {
-            (acquires, Answer::Open) => {
+        let acquires = packed.class.function == Function::Acquire;
+
+        let action = match (acquires, packed.class.answer) {
+            // An unanswered operation is set aside until an answered one needs its effect.
+            (_, Answer::Open) => {
                 calls.add_unanswered(operation, owner, acquires);
                 return Some(());
             }
             (true, Answer::Bool(true)) if is_reentrant => Action::Reenter(owner),
             (true, Answer::Bool(true)) => Action::Acquire(owner, None),
+            // A refused acquisition shows that the lock is held. A reentrant lock never refuses its holder.
             (true, Answer::Bool(false)) => Action::Held { except: is_reentrant.then_some(owner) },
             (true, Answer::Value(fence)) if history.data_type() == DataType::FencedLock => {
                 let Value::Number(fence) = history.interner().value(fence)? else { return None };
@@ -94,9 +106,10 @@ impl<'a> Sweep<'a> {
         Some(())
     }
 
+    /// Processes a return. Returns `None` if the frontier grows too large.
     fn answer(&mut self, operation: u32) -> Option<()> {
         let Pass { event, calls, frontier, stepper } = &mut self.pass;
-        self.furthest = self.furthest.max((*event, operation));
+        self.furthest = self.furthest.max(Return { event: *event, operation });
         let index = calls.index_of(operation);
         stepper.returned(frontier, calls, index)?;
         calls.open.remove(index);
@@ -148,28 +161,30 @@ impl<'a> Sweep<'a> {
 
 impl Specialist for Sweep<'_> {
     fn advance(&mut self, steps: &mut u64) -> Option<End> {
+        // A repeated or decreasing fence refutes the history without a sweep.
         if self.pass.event == 0
             && let Some(wrong) = self.wrong_fence()
         {
-            self.furthest.1 = wrong;
+            self.furthest.operation = wrong;
             return Some(End::Refuted);
         }
+        // No configuration survived the last return, so this pass has failed.
         if self.pass.frontier.is_empty() {
             return self.conclude();
         }
 
-        let taken = match self.events.get(self.pass.event) {
+        let processed = match self.events.get(self.pass.event) {
             Some(&Event::Call(operation)) => self.call(operation),
             Some(&Event::Return(operation)) => self.answer(operation),
             None => return self.conclude(),
         };
         self.pass.event += 1;
         *steps += std::mem::take(&mut self.pass.stepper.steps);
-        taken.is_none().then_some(End::GaveUp)
+        if processed.is_none() { Some(End::GaveUp) } else { None }
     }
 
     fn furthest(&self) -> u32 {
-        self.furthest.1
+        self.furthest.operation
     }
 
     fn bytes(&self) -> usize {

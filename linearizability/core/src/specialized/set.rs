@@ -20,7 +20,7 @@ use crate::{
 
 /// The sweep is given up if it has more branches than this at once.
 const MAX_BRANCHES: usize = 256;
-/// Places of open operations are bits of a word, and a read of the whole set borrows one.
+/// Open operations are tracked in a 64-bit mask, and a read of the whole set needs one of the bits.
 const MAX_OPEN: usize = 63;
 const PRESENT: Action = Action::Held { except: None };
 const ABSENT: Action = Action::NotHeldBy(0);
@@ -109,15 +109,18 @@ impl<'a> Sweep<'a> {
         }
     }
 
-    /// Returns `None` if the sweep must be abandoned, as do the methods below.
+    /// Processes a call. Returns `None` if the sweep must be abandoned, as do `answer`, `branch` and `read`.
     fn call(&mut self, operation: u32) -> Option<()> {
         let packed = self.operations.get(operation);
         let class = packed.class;
+
+        // A read of the whole set belongs to no element. `branch` chooses its moment later.
         if let Answer::Array(node) = class.answer {
             self.reads.push(Read { operation, found: self.found(node) });
             return (self.reads.len() <= MAX_OPEN).then_some(());
         }
 
+        // Any other operation becomes an action on the lock that models its element.
         let element = *self.numbers.get(&class.arguments[0])?;
         let Element { calls, frontier } = &mut self.elements[element];
         let adds = class.function == Function::Add;
@@ -142,6 +145,8 @@ impl<'a> Sweep<'a> {
         (calls.open.len() <= MAX_OPEN).then_some(())
     }
 
+    /// Returns, for each element, whether the read with this array found it. Returns `None` if the array
+    /// has an element that no operation names.
     fn found(&self, node: u32) -> Option<Vec<bool>> {
         let mut found = vec![false; self.elements.len()];
         for symbol in self.operations.history.interner().arrays().symbols(node) {
@@ -150,6 +155,7 @@ impl<'a> Sweep<'a> {
         Some(found)
     }
 
+    /// Processes a return, and drops the branches in which the operation cannot have taken effect.
     fn answer(&mut self, operation: u32) -> Option<()> {
         self.furthest = operation;
         // If no call came since the last return, a read that can take effect now could take effect then, and
@@ -161,12 +167,14 @@ impl<'a> Sweep<'a> {
         // Whatever this return linearizes ranks after all reads that took effect at this event.
         self.stepper.trails.now.rank = u32::MAX;
         if let Some(index) = self.reads.iter().position(|read| read.operation == operation) {
+            // A read of the whole set returns, so only the branches that have linearized it survive.
             self.reads.remove(index);
             self.branches.retain(|branch| branch.linearized >> index & 1 == 1);
             for branch in &mut self.branches {
                 branch.linearized = without(branch.linearized, index);
             }
         } else {
+            // An operation on one element returns. Advance that element's frontier in every branch.
             let element = self.numbers[&self.operations.get(operation).class.arguments[0]];
             let Element { calls, frontier } = &mut self.elements[element];
             let index = calls.index_of(operation);
@@ -205,6 +213,7 @@ impl<'a> Sweep<'a> {
 
         for (element, &is_found) in found.iter().enumerate() {
             let frontier = branch.frontier(&self.elements, element);
+            // If all configurations of the element agree with the read, its frontier stays as it is.
             if frontier.iter().all(|at| at.is_held() == is_found) {
                 continue;
             }
@@ -215,6 +224,7 @@ impl<'a> Sweep<'a> {
             self.stepper.called(&mut frontier, calls);
             self.stepper.returned(&mut frontier, calls, calls.open.len() - 1)?;
             calls.open.pop();
+            // The element cannot be as the read found it, so the read cannot take effect now.
             if frontier.is_empty() {
                 return Some(());
             }
@@ -246,10 +256,12 @@ impl<'a> Sweep<'a> {
         }
     }
 
+    /// Merges the orders of the reads and of all elements into one linearization.
     fn order(&self, branch: &Branch) -> Vec<u32> {
         let trails = &self.stepper.trails;
         let mut order = trails.until(branch.last);
         for element in 0..self.elements.len() {
+            // An element's order repeats the reads that changed its frontier, so those are filtered out.
             let of_element = trails.of(&branch.frontier(&self.elements, element)[0]).into_iter();
             order.extend(
                 of_element.filter(|(_, local)| self.operations.get(*local).class.function != Function::Read),
@@ -266,14 +278,14 @@ impl Specialist for Sweep<'_> {
     fn advance(&mut self, steps: &mut u64) -> Option<End> {
         let Some(branch) = self.branches.first() else { return Some(End::Refuted) };
         self.stepper.trails.now = Moment { event: self.event as u32, rank: 0 };
-        let taken = match self.events.get(self.event) {
+        let processed = match self.events.get(self.event) {
             Some(&Event::Call(operation)) => self.call(operation),
             Some(&Event::Return(operation)) => self.answer(operation),
             None => return Some(End::Order(self.order(branch))),
         };
         self.event += 1;
         *steps += std::mem::take(&mut self.stepper.steps);
-        taken.is_none().then_some(End::GaveUp)
+        if processed.is_none() { Some(End::GaveUp) } else { None }
     }
 
     fn furthest(&self) -> u32 {

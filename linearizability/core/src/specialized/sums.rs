@@ -31,8 +31,9 @@ pub(super) struct Sums {
     walk: Walk,
     /// A read that is wrong in every order, so that the walk is not needed.
     out_of_range: Option<u32>,
-    /// The steps of the walk since its last progress, and how many excerpts were checked since.
+    /// The steps of the walk since its last progress.
     stalled: u64,
+    /// How many excerpts were started since that progress.
     excerpts: u32,
     /// The walk over an excerpt, and the count of steps at which it is given up.
     excerpt: Option<(Walk, u64)>,
@@ -51,6 +52,9 @@ impl Specialist for Sums {
         if self.out_of_range.is_some() {
             return Some(End::Refuted);
         }
+
+        // A running excerpt goes before the walk. Only its refutation decides anything: if it ends in another
+        // way or reaches its limit, the walk resumes.
         if let Some((excerpt, until)) = &mut self.excerpt {
             match excerpt.advance(steps) {
                 Some(End::Refuted) => return Some(End::Refuted),
@@ -68,6 +72,8 @@ impl Specialist for Sums {
             self.stalled = 0;
             self.excerpts = 0;
         } else if self.stalled >> (2 * self.excerpts) > STALL {
+            // Each earlier excerpt quadruples the stall that is needed (the shift divides by 4 for each), and
+            // doubles the length of the next. An excerpt gets half as many steps as the stall has taken.
             let ledger = self.walk.ledger.excerpt(furthest, EXCERPT << self.excerpts);
             self.excerpt = ledger.map(|ledger| (Walk::refuting(ledger), *steps + self.stalled / 2));
             self.excerpts += 1;
@@ -88,16 +94,19 @@ impl Specialist for Sums {
 /// before it.
 pub(crate) fn refuted_excerpt(operations: Operations<'_>, last: u32, options: &Options) -> Option<Vec<u32>> {
     let whole = Ledger::of(operations)?;
+    // A read that is out of range needs no walk: it is wrong by itself, or together with one earlier read.
     if let Some((_, earlier)) = whole.out_of_range(&operations.events()).filter(|(read, _)| *read == last) {
         return Some(earlier.into_iter().chain([last]).collect());
     }
 
+    // Try the shortest excerpts first, since they make the smallest counterexamples.
     [1, 2, 4, 8, 16, 32, 64, 128].into_iter().find_map(|length| {
         let mut walk = Walk::refuting(whole.excerpt(last, length)?);
         if !refutes(&mut walk, options) {
             return None;
         }
 
+        // The read that gave the excerpt its initial balances belongs to the counterexample too.
         let first = whole.read_before(last, length)?;
         let locals = walk.ledger.entries.iter().map(|entry| entry.local);
         let mut kept =

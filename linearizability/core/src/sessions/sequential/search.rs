@@ -253,7 +253,9 @@ impl<'a> Search<'a> {
             // A write that also reads the current value, such as a compare-and-set, must not wait for itself.
             let reads_last_write =
                 last_write != NONE && Layout::source(constraints.facts, call.event) == Some(last_write);
-            unread -= u32::from(reads_last_write);
+            if reads_last_write {
+                unread -= 1;
+            }
             let waits_for = constraints.saturated.clocks.of(call.event);
             if progress.events.iter().zip(waits_for).any(|(applied, waits_for)| applied < waits_for) {
                 return false;
@@ -268,7 +270,9 @@ impl<'a> Search<'a> {
         let index = self.state_index(object);
         let state = std::mem::replace(&mut self.configuration[index], next);
         self.configuration[client as usize] += 1;
-        self.required -= usize::from(!call.is_optional);
+        if !call.is_optional {
+            self.required -= 1;
+        }
 
         let mut current = NONE;
         if let (Some(progress), Some(constraints)) = (&mut self.progress, self.layout.constraints) {
@@ -293,7 +297,9 @@ impl<'a> Search<'a> {
         let object = self.object_index[call.object as usize];
         let index = self.state_index(object);
         self.configuration[index] = state;
-        self.required += usize::from(!call.is_optional);
+        if !call.is_optional {
+            self.required += 1;
+        }
 
         if let (Some(progress), Some(constraints)) = (&mut self.progress, self.layout.constraints) {
             progress.current[object as usize] = current;

@@ -39,19 +39,30 @@ pub(super) struct Leap {
 /// A cut, and the entries that led to it from the cut before.
 pub(super) type Arrival = (Cut, Vec<u32>);
 
+/// One level of the depth-first search in [`Cut::leap`].
+struct PathStep {
+    cut: Cut,
+    /// The length of the order that leads to `cut`.
+    order_length: usize,
+    /// How many candidates for the next change were tried.
+    tried: usize,
+}
+
 impl Cut {
     pub(super) fn start(ledger: &Ledger) -> Arrival {
         let at = Position { next: 0, open: Vec::new(), balances: ledger.start.clone() };
         let mut cut = Cut { at, used: vec![0; ledger.unanswered.len()].into() };
         let mut order = Vec::new();
-        cut.settle(ledger, true, &mut order);
+        let with_reads = true;
+        cut.admit_calls(ledger, with_reads, &mut order);
         (cut, order)
     }
 
     /// From here to the next read, every transfer counts as covered and every test as right.
     pub(super) fn forget_balances(&mut self, ledger: &Ledger) {
         self.at.balances = None;
-        self.settle(ledger, false, &mut Vec::new());
+        let with_reads = false;
+        self.admit_calls(ledger, with_reads, &mut Vec::new());
     }
 
     /// Returns the first return of an entry that has not taken effect.
@@ -66,9 +77,9 @@ impl Cut {
             .filter(|&number| ledger.get(number).returned != NEVER)
     }
 
-    /// Processes the calls up to the deadline. Tests that are right take effect at once, and so do reads if
-    /// `with_reads`.
-    fn settle(&mut self, ledger: &Ledger, with_reads: bool, order: &mut Vec<u32>) {
+    /// Processes the calls up to the deadline. Tests that agree with the balances take effect at once, and so
+    /// do reads if `with_reads`.
+    fn admit_calls(&mut self, ledger: &Ledger, with_reads: bool, order: &mut Vec<u32>) {
         let balances = self.at.balances.clone();
         let is_right = |number: u32| match ledger.get(number).effect {
             Effect::Test { account, amount, is_covered } => {
@@ -79,11 +90,13 @@ impl Cut {
         };
         order.extend(self.at.open.extract_if(.., |open| is_right(*open)));
 
+        // Admit each entry that was called before the first return of an open entry.
         let mut deadline = self.deadline(ledger);
         while let Some(entry) = ledger.entries.get(self.at.next as usize)
             && entry.call <= deadline
         {
             match entry.returned {
+                // Unanswered entries are counted in `used`, and never become open.
                 NEVER => {}
                 _ if is_right(self.at.next) => order.push(self.at.next),
                 returned => {
@@ -99,6 +112,7 @@ impl Cut {
     /// right.
     fn after(&self, ledger: &Ledger, number: u32, order: &mut Vec<u32>) -> Option<Cut> {
         let entry = ledger.get(number);
+        // An entry that was called after the deadline must wait for an open one.
         if number >= self.at.next {
             return None;
         }
@@ -121,12 +135,13 @@ impl Cut {
                 change.apply(Arc::make_mut(balances), 1);
             }
         } else {
+            // A read determines the balances, even if they were unknown before.
             cut.at.balances = ledger.after(number);
         }
 
         cut.at.open.retain(|&open| open != number);
         order.push(number);
-        cut.settle(ledger, ledger.found(number).is_some(), order);
+        cut.admit_calls(ledger, ledger.found(number).is_some(), order);
         Some(cut)
     }
 
@@ -148,18 +163,18 @@ impl Cut {
             .collect::<Vec<_>>();
         let mut order = Vec::new();
         let mut failed = FastSet::default();
-        // Each step of the path has its cut, the length of the order there, and how many candidates were
-        // tried.
-        let mut path = vec![(self.clone(), 0, 0)];
+        // Search the orders of the changes depth first. `failed` holds the cuts that were fully explored.
+        let mut path = vec![PathStep { cut: self.clone(), order_length: 0, tried: 0 }];
 
         loop {
             let is_complete = path.len() > leap.changes.len();
-            let Some((cut, length, tried)) = path.last_mut() else { return Some(()) };
+            let Some(PathStep { cut, order_length, tried }) = path.last_mut() else { return Some(()) };
             fuel.burn(16)?;
-            order.truncate(*length);
+            order.truncate(*order_length);
 
             let open = cut.at.open.iter().filter(|open| leap.changes.binary_search(open).is_ok());
             if is_complete {
+                // All changes have taken effect, so the read or the end of the history follows.
                 let end = match leap.read {
                     Some(read) => cut.after(ledger, read, &mut order),
                     None => cut.at.open.is_empty().then(|| cut.clone()),
@@ -167,6 +182,7 @@ impl Cut {
                 if let Some(end) = end {
                     arrivals.push((end, order.clone()));
                 }
+                // Another order helps only if it could pass a test that this one left open.
                 if !cut.at.open.iter().any(|&open| self.may_pass(ledger, open, leap)) {
                     return Some(());
                 }
@@ -175,12 +191,13 @@ impl Cut {
                 if let Some(next) = cut.after(ledger, candidate, &mut order)
                     && !failed.contains(&next)
                 {
-                    path.push((next, order.len(), 0));
+                    path.push(PathStep { cut: next, order_length: order.len(), tried: 0 });
                 }
                 continue;
             }
 
-            if let Some((cut, ..)) = path.pop() {
+            // Nothing is left to try from this cut, so backtrack.
+            if let Some(PathStep { cut, .. }) = path.pop() {
                 failed.insert(cut);
             }
         }
@@ -194,6 +211,7 @@ impl Cut {
             Effect::Change(change) => Some(change.parts()),
             _ => None,
         });
+        // In the best case, only the changes that move the balance towards the test's result come before it.
         let helpful = changes.flatten().filter(|&(changed, by)| changed == account && (by > 0) == is_covered);
         (balances[account] + helpful.map(|(_, by)| by).sum::<i64>() >= amount) == is_covered
     }

@@ -98,6 +98,7 @@ impl Ledger {
             (AnyObject::Bank(bank), _) => (Some(vec![bank.initial; bank.accounts]), bank.accounts),
             (AnyObject::Accounts(bank), _) => (bank.balances.clone(), bank.accounts),
             (AnyObject::Counter(_), _) => (Some(vec![0]), 1),
+            // A counter with an initial value is modelled as a key.
             (_, Some(Value::Number(initial))) => (Some(vec![*initial]), 1),
             _ => return None,
         };
@@ -118,6 +119,7 @@ impl Ledger {
     }
 
     fn new(entries: Vec<Entry>, start: Option<Balances>) -> Self {
+        // Group the unanswered changes into kinds, and find out whether this is a counter that only grows.
         let mut kinds = BTreeMap::<Change, Vec<u32>>::new();
         let mut is_counter = start.as_ref().is_some_and(|start| start.len() == 1);
         let mut only_grows = true;
@@ -134,6 +136,7 @@ impl Ledger {
             }
         }
 
+        // Going backwards, each entry competes with the earliest-returning read after it.
         let mut due_read = vec![None; entries.len() + 1];
         for (index, entry) in entries.iter().enumerate().rev() {
             let own = matches!(entry.effect, Effect::Read { .. }).then_some(index as u32);
@@ -177,6 +180,8 @@ impl Ledger {
             return None;
         }
 
+        // `max` is the sum if every increment called so far took effect. `greatest` is the greatest sum that
+        // a returned read has shown, with that read.
         let mut max = self.start.as_ref()?[0];
         let mut greatest: Option<(i64, u32)> = None;
         let mut too_low = BTreeMap::new();
@@ -186,12 +191,14 @@ impl Ledger {
                 (Event::Call(_), Effect::Change(change)) => max += change.amount,
                 (Event::Call(_), Effect::Read { found, adds }) => {
                     max += adds;
+                    // This read starts after `earlier` returned, so it must not find less.
                     if let Some((sum, earlier)) = greatest
                         && sum > found[0]
                     {
                         too_low.insert(number, earlier);
                     }
                 }
+                // A read is judged at its return, when all increments that it may have seen were called.
                 (_, Effect::Read { found, .. }) if found[0] > max || too_low.contains_key(&number) => {
                     return Some((number, too_low.get(&number).copied()));
                 }
@@ -220,6 +227,8 @@ impl Ledger {
             .filter(|entry| entry.returned >= first.call && entry.local != first.local)
             .filter_map(|entry| {
                 let change = match entry.effect {
+                    // An entry that lies wholly inside is kept as it is. Of the others only the changes
+                    // remain.
                     _ if entry.call > first.returned && entry.returned <= end => return Some(entry.clone()),
                     Effect::Change(change) => change,
                     Effect::Read { adds, .. } if adds != 0 => Change::increment(adds),
@@ -255,6 +264,7 @@ fn effect(operations: Operations<'_>, packed: &Packed, accounts: usize, is_stric
         (function @ (Function::Inc | Function::FetchAdd), Answer::Value(reported)) => {
             let adds = number(first, MAX_AMOUNT)?;
             let reported = number(reported, MAX_BALANCE)?;
+            // `inc` reports the sum after the increment, and `fetch-add` the sum before it.
             read([if function == Function::Inc { reported - adds } else { reported }].into(), adds)
         }
         (Function::Transfer, answer @ (Answer::Open | Answer::Bool(_) | Answer::Value(Symbol::NONE))) => {
@@ -267,11 +277,10 @@ fn effect(operations: Operations<'_>, packed: &Packed, accounts: usize, is_stric
             Some(if answer == Answer::Bool(false) {
                 Effect::Test { account: from, amount, is_covered: false }
             } else if from == to || amount == 0 {
-                Effect::Test {
-                    account: from,
-                    amount: if needs_cover { amount } else { i64::MIN },
-                    is_covered: true,
-                }
+                // This transfer moves nothing, so it only tests the balance. If it may overdraw the account,
+                // it tests against `i64::MIN`, which every balance covers.
+                let amount = if needs_cover { amount } else { i64::MIN };
+                Effect::Test { account: from, amount, is_covered: true }
             } else {
                 Effect::Change(Change { from: Some(from), to, amount, needs_cover })
             })

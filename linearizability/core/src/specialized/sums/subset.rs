@@ -46,9 +46,12 @@ pub(super) fn each(
     visit: &mut dyn FnMut(&[u32], &mut Fuel) -> Option<()>,
 ) -> Option<()> {
     let rest = difference.unwrap_or_default();
+    // Too many groups would overflow the stack, so they use up all the fuel.
     let work = if groups.len() > MAX_GROUPS { usize::MAX } else { 4 * groups.len() + rest.len() + 16 };
     fuel.burn(work)?;
 
+    // The least sum of an account takes all its withdrawals, and the greatest all its deposits. No subset
+    // exists if the wanted difference lies outside that range.
     let mut room = rest.into_iter().map(|rest| (rest, -rest)).collect::<Vec<_>>();
     if !room.is_empty() {
         for group in &groups {
@@ -107,6 +110,7 @@ impl Solver<'_> {
     /// Decides how many of each group take effect. So far, `unanswered` changes without a response are
     /// chosen.
     fn decide(&mut self, groups: &[Group<'_>], unanswered: usize) -> Option<()> {
+        // Once all groups are decided, the bounds below have forced the sums to match.
         let Some((group, rest)) = groups.split_first() else {
             return if self.unanswered.contains(&unanswered) {
                 (self.visit)(&self.chosen, self.fuel)
@@ -118,6 +122,8 @@ impl Solver<'_> {
         self.fuel.burn(1)?;
         let all = group.len();
         let answered = group.answered.len();
+
+        // Bound the count, so that the remaining groups can still reach the wanted sum of each account.
         let mut min = 0;
         let mut max = answered + group.unanswered.len().min(self.unanswered.end() - unanswered);
         for (account, amount) in group.change.parts() {
@@ -133,6 +139,7 @@ impl Solver<'_> {
             max = max.min(fitting(to_take));
         }
 
+        // Try each count within the bounds, and undo it afterwards.
         let before = self.chosen.len();
         for count in min..max + 1 {
             let taken = count as i64;

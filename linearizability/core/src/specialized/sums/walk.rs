@@ -54,8 +54,8 @@ pub(super) struct Walk {
     pub(super) ledger: Ledger,
     /// The cuts with something left to try, by how far they have come and by their indices in `orders`.
     frames: BTreeMap<(u32, usize), Frame>,
-    /// For each cut that was entered, the index of the cut before it and the entries between the two.
-    orders: Vec<(Option<usize>, Vec<u32>)>,
+    /// For each cut that was entered, how the walk got there.
+    orders: Vec<Segment>,
     /// Some leaps have too many orders to try. These are the cuts in which they would end if every transfer
     /// were covered and every test right. The walk enters them last. After that it can still refute the
     /// history, but an order that it finds may be invalid.
@@ -69,6 +69,13 @@ pub(super) struct Walk {
     /// Whether the fuel was always enough. Otherwise an exhausted walk refutes nothing.
     is_exact: bool,
     bytes: usize,
+}
+
+/// The part of an order between two cuts.
+struct Segment {
+    /// The index of the earlier cut in `Walk::orders`.
+    previous: Option<usize>,
+    entries: Vec<u32>,
 }
 
 struct Frame {
@@ -118,6 +125,8 @@ impl Walk {
         Walk { can_find: false, ..Walk::new(ledger) }
     }
 
+    /// Adds a frame for a cut, unless an earlier visit makes it redundant. `before` is the index of the
+    /// preceding cut in `orders`.
     fn enter(&mut self, before: Option<usize>, (mut cut, order): Arrival) {
         if self.ledger.is_counter && !self.can_find {
             // A refutation stays valid if too much is allowed. So increments of a plentiful amount count as
@@ -126,30 +135,33 @@ impl Walk {
             cut.used = kinds.map(|((_, all), &used)| if all.len() > PLENTY { 0 } else { used }).collect();
         }
 
+        // An earlier visit to this position that spent no more of any kind can do all that this one can.
         let is_within = |few: &[u32], many: &[u32]| few.iter().zip(many).all(|(few, many)| few <= many);
-        let known = self.seen.entry(cut.at.clone()).or_default();
-        if known.iter().any(|used| is_within(used, &cut.used)) {
+        let visits = self.seen.entry(cut.at.clone()).or_default();
+        if visits.iter().any(|used| is_within(used, &cut.used)) {
             return;
         }
-        let is_variant =
-            self.ledger.is_counter && known.iter().any(|used| !saves_scarce_amount(&self.ledger, &cut, used));
-        known.retain(|used| !is_within(&cut.used, used));
-        known.push(cut.used.clone());
+        let is_variant = self.ledger.is_counter
+            && visits.iter().any(|used| !saves_scarce_amount(&self.ledger, &cut, used));
+        visits.retain(|used| !is_within(&cut.used, used));
+        visits.push(cut.used.clone());
 
         self.bytes += 4 * (size_of::<Position>() + cut.at.open.len() + cut.used.len() + order.len());
+        // The frame with the greatest key runs next, so a delay lowers the key.
         let delay = if is_variant { VARIANT_DELAY } else { 0 };
         let key = (cut.at.next.saturating_sub(delay), self.orders.len());
         self.frames.insert(key, Frame { cut, round: 0, read: 0, delay, leaps: Vec::new() });
-        self.orders.push((before, order));
+        self.orders.push(Segment { previous: before, entries: order });
     }
 
     /// Returns the operations that lead to the cut at this index of `orders`.
     fn order(&self, last: usize) -> Vec<u32> {
-        let indices = std::iter::successors(Some(last), |&index| self.orders[index].0).collect::<Vec<_>>();
+        let indices =
+            std::iter::successors(Some(last), |&index| self.orders[index].previous).collect::<Vec<_>>();
         indices
             .iter()
             .rev()
-            .flat_map(|&index| &self.orders[index].1)
+            .flat_map(|&index| &self.orders[index].entries)
             .map(|&number| self.ledger.get(number).local)
             .collect()
     }
@@ -160,6 +172,8 @@ impl Walk {
         let mut share = Fuel(FUEL / 256 + 1_000 * leap.changes.len() as u64);
         let whole = share.0;
         if cut.leap(&self.ledger, leap, &mut share, &mut arrivals).is_none() {
+            // The leap has too many orders to try. Repeat it without the balances, and keep the resulting
+            // cuts for last: see `unproven`.
             let mut unchecked = cut.clone();
             unchecked.forget_balances(&self.ledger);
             self.is_exact &= unchecked.leap(&self.ledger, leap, fuel, &mut self.unproven).is_some();
@@ -169,6 +183,7 @@ impl Walk {
         arrivals
     }
 
+    /// Records that the search depended on this entry, so a refutation must extend to its return.
     fn depend_on(&mut self, number: u32) {
         self.furthest = self.furthest.max(Some((self.ledger.get(number).returned, number)));
     }
@@ -193,7 +208,7 @@ impl Walk {
         if ledger.only_grows {
             // A counter that only grows is read in the order of its sums, so only the read with the least sum
             // can be next. If several found that sum, the one that was called first is taken, and
-            // `Cut::settle` places the others right after it.
+            // `Cut::admit_calls` places the others right after it.
             reads = Vec::from_iter(
                 reads.into_iter().min_by_key(|&read| (ledger.found(read), ledger.adds(read), read)),
             );
@@ -214,7 +229,9 @@ impl Walk {
         // The last round takes one read at a time, and repeats until none is left.
         if frame.round == ROUNDS.len() {
             frame.read += 1;
-            frame.round -= usize::from(frame.read < reads.len());
+            if frame.read < reads.len() {
+                frame.round -= 1;
+            }
             reads = vec![reads[frame.read - 1]];
         }
 
@@ -323,10 +340,10 @@ impl Walk {
         let numbers = optional.iter().map(|(.., number)| *number).collect::<Vec<_>>();
         let mut groups = Vec::new();
         let mut rest = &numbers[..];
-        for alike in optional.chunk_by(|(one, ..), (other, ..)| one == other) {
-            let ((change, _), ..) = alike[0];
-            groups.push(Group { change, answered: &rest[..alike.len()], unanswered: &[] });
-            rest = &rest[alike.len()..];
+        for equal_changes in optional.chunk_by(|(one, ..), (other, ..)| one == other) {
+            let ((change, _), ..) = equal_changes[0];
+            groups.push(Group { change, answered: &rest[..equal_changes.len()], unanswered: &[] });
+            rest = &rest[equal_changes.len()..];
         }
         if *unanswered.end() > 0 {
             add_unanswered(&mut groups, ledger, cut, span);
@@ -346,10 +363,10 @@ fn add_unanswered<'a>(groups: &mut Vec<Group<'a>>, ledger: &'a Ledger, cut: &Cut
     for ((change, all), &used) in ledger.unanswered.iter().zip(&*cut.used) {
         let left = &all[used as usize..];
         let left = &left[..left.partition_point(|&number| ledger.get(number).call <= span.until)];
-        let is_alike = |group: &&mut Group<'_>| {
+        let is_interchangeable = |group: &&mut Group<'_>| {
             group.change == *change && ledger.get(group.answered[0]).call <= span.symmetric
         };
-        match groups[..answered].iter_mut().find(is_alike) {
+        match groups[..answered].iter_mut().find(is_interchangeable) {
             Some(group) => group.unanswered = left,
             None if left.is_empty() => {}
             None => groups.push(Group { change: *change, answered: &[], unanswered: left }),
@@ -407,6 +424,8 @@ fn bytes_of(leap: &Leap) -> usize {
 impl Specialist for Walk {
     fn advance(&mut self, steps: &mut u64) -> Option<End> {
         let Some(((_, index), mut frame)) = self.frames.pop_last() else {
+            // No frame is left. That refutes the history only if no leap was skipped for lack of fuel, and
+            // the unproven cuts fail too.
             if !self.is_exact {
                 return Some(End::GaveUp);
             }
@@ -415,11 +434,13 @@ impl Specialist for Walk {
             self.enter(None, arrival);
             return None;
         };
+        // No entry is open, so all answered entries have taken effect.
         if frame.cut.at.open.is_empty() {
             return Some(if self.can_find { End::Order(self.order(index)) } else { End::GaveUp });
         }
 
         let mut fuel = Fuel(FUEL);
+        // Follow the best remaining leap of this frame, or else list the leaps of its next round.
         if let Some(leap) = frame.leaps.pop() {
             self.bytes -= bytes_of(&leap);
             for arrival in self.follow(&frame.cut, &leap, &mut fuel) {
