@@ -3,7 +3,7 @@ use thiserror::Error;
 
 use crate::{
     DataType, Value,
-    format::{edn::brief, legend::flag, outcomes::question},
+    format::{legend::flag, outcomes::question, truncate::brief},
     function::Function,
     hash::FastMap,
     transactions::TransactionError,

@@ -111,6 +111,7 @@ pub fn shown<'a>(
     let has = |word: &str| reported.iter().any(|part| matches!(part, Value::Text(text) if **text == *word));
     let has_written =
         has("deleted") || request.steps(has("failed")).iter().any(|step| step.r#type == Kind::Put);
+    // `output` begins with the word "revision" and its number.
     let made = match reported {
         [_, Value::Number(revision), ..] if has_written => Some(*revision),
         _ => None,
@@ -138,6 +139,7 @@ impl Response {
     /// Returns the response to a request of this kind. etcd does not promise that the revision of a
     /// compaction or a defragmentation is current.
     pub fn output(&self, kind: Kind, has_versions: bool) -> Output {
+        // The response is flattened into one array: the error or the revision, and then the results.
         let mut reported = Vec::<Value>::new();
         if !self.client_error.is_empty() {
             reported.push(self.refusal().unwrap_or(&self.client_error).into());
@@ -148,6 +150,7 @@ impl Response {
             reported.push("failed".into());
         }
 
+        // A transaction has one result for each step, ended by ";". A range request has a single result.
         for found in self.txn.results.iter().chain((kind == Kind::Range).then_some(&self.range)) {
             for entry in &found.entries {
                 reported.extend([entry.text().into(), entry.mod_revision.into()]);

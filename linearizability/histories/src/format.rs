@@ -40,6 +40,7 @@ mod status;
 mod survey;
 mod table;
 pub(crate) mod times;
+pub(crate) mod truncate;
 mod translate;
 
 use std::{borrow::Cow, fmt, str::FromStr};

@@ -107,6 +107,7 @@ impl Interner {
 pub struct Arrays {
     /// Parent, last element and length of node `i + 1`; node 0 is the empty array.
     nodes: Vec<(u32, Symbol, u32)>,
+    /// The node that extends a parent by a symbol, so that equal arrays are the same node.
     children: FastMap<(u32, u32), u32>,
 }
 

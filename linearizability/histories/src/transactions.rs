@@ -10,7 +10,7 @@ use std::fmt;
 pub use error::TransactionError;
 pub use history::TransactionHistory;
 
-use crate::{Value, format::edn::brief};
+use crate::{Value, format::truncate::brief};
 
 /// One transaction of one client.
 #[derive(Clone, Debug, PartialEq, Eq)]

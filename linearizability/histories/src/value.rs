@@ -15,11 +15,13 @@ impl Value {
     /// from `42`.
     #[doc(hidden)]
     pub fn parse(text: &str) -> Value {
+        Value::parse_number(text).map_or_else(|| text.into(), Value::Number)
+    }
+
+    /// Returns the number that prints as exactly this text, if there is one.
+    pub(crate) fn parse_number(text: &str) -> Option<i64> {
         let is_padded = text != "0" && text.trim_start_matches('-').starts_with(['0', '+']);
-        match text.parse() {
-            Ok(number) if !is_padded => Value::Number(number),
-            _ => text.into(),
-        }
+        if is_padded { None } else { text.parse().ok() }
     }
 
     /// Returns its characters, as an append adds them to a text.

@@ -6,8 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    edn::{Edn, Reader, brief},
+    edn::{Edn, Reader},
     events::is_json,
+    truncate::brief,
 };
 use crate::{HistoryBuilder, HistoryError, Value, function::Function};
 
@@ -64,7 +65,7 @@ impl Accounts {
     }
 
     /// Numbers the accounts, once all names are known.
-    pub(super) fn settle(&mut self) {
+    pub(super) fn assign_numbers(&mut self) {
         for (index, number) in (0..).zip(self.numbers.values_mut()) {
             *number = index;
         }
@@ -132,6 +133,7 @@ pub(super) fn start(accounts: &Accounts, builder: HistoryBuilder) -> Result<Hist
     match builder.take_initial() {
         (builder, None) => Ok(builder.open_start()),
         (builder, Some(Value::Number(each))) => {
+            // An account that only appears later starts empty.
             let balance = |name| if accounts.is_first(name) { each } else { 0 };
             Ok(builder.balances(accounts.numbers.keys().map(balance).collect()))
         }
@@ -143,6 +145,7 @@ pub(super) fn start(accounts: &Accounts, builder: HistoryBuilder) -> Result<Hist
                 )));
             };
 
+            // The map must give a balance for each account that exists from the start.
             let is_given = |name: &Name| given.entries().iter().any(|(entry, _)| Name::of(entry) == *name);
             let is_complete = accounts.numbers.keys().filter(|name| accounts.is_first(name)).all(is_given);
             if is_complete && let Some(balances) = accounts.balances(&given) {

@@ -2,7 +2,7 @@
 //! spellings of a number.
 use std::fmt::Display;
 
-use super::edn::brief;
+use super::truncate::brief;
 use crate::{HistoryError, Output, Value};
 
 /// Stands for no value where an operation needs one, as in a swap that expects a missing key.

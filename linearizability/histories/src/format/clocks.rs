@@ -43,7 +43,8 @@ const DAYS: [&str; 2] = ["2000-01-01T", "2000-01-02T"];
 /// Returns the hour of a time of day such as `23:59:58.5`.
 pub(super) fn hour(cell: &str) -> Option<u8> {
     let hour = cell.split_once(':')?.0.parse().ok()?;
-    date::parse(&format!("{}{cell}", DAYS[0]))?.ok().map(|_| hour)
+    let is_time_of_day = date::parse(&format!("{}{cell}", DAYS[0]))?.is_ok();
+    is_time_of_day.then_some(hour)
 }
 
 /// Adds dates if all times are times of day, and returns whether they are.

@@ -273,6 +273,7 @@ impl Meaning {
         }
 
         let meaning = Self::of(member)?;
+        // The `value` of a response is the result, and not an argument.
         let column =
             if is_response && meaning.column == Column::Value { Column::Output } else { meaning.column };
         Some(Meaning { column, rank: 0, ..meaning })

@@ -3,7 +3,7 @@
 //!
 //! A title may stand above the header, columns may have no name, and rows may end with a separator:
 //! spreadsheets and libraries write all of that.
-use super::{columns::Column, edn::brief, legend::Legend, sheet::Cell};
+use super::{columns::Column, legend::Legend, sheet::Cell, truncate::brief};
 use crate::{HistoryError, function::Function};
 
 /// A table, from its header on.
@@ -101,6 +101,7 @@ impl<'a> Csv<'a> {
         let mut reader = self.rows.clone();
         let mut records = Vec::new();
         while let Some((line, mut cells)) = reader.record()? {
+            // Drop empty cells at the end, so that an empty row has no cells.
             while cells.pop_if(|last| last.text.is_none()).is_some() {}
             let is_header = || cells.iter().map(trimmed).eq(self.names.iter().take(cells.len()));
             if !cells.is_empty() && !is_header() && !is_decoration(&cells) {
@@ -113,6 +114,7 @@ impl<'a> Csv<'a> {
             self.names.insert(0, String::new());
         }
 
+        // A value beyond the last column suggests an unquoted separator, which would shift the cells.
         let has_surplus =
             |cells: &[Cell]| cells.iter().skip(self.names.len()).any(|cell| !is_null(trimmed(cell)));
         if let Some((line, cells)) = records.iter().find(|(_, cells)| has_surplus(cells)) {

@@ -114,7 +114,8 @@ fn fraction(text: &str) -> Option<(i64, &str)> {
     Some((number * 10_i64.pow(9 - digits as u32), rest))
 }
 
-/// Parses an offset into seconds east of UTC. Returns `Some(None)` if there is none.
+/// Parses an offset into seconds east of UTC. Returns `Some(None)` if the text is empty, and `None` if it is
+/// malformed.
 fn offset(text: &str) -> Option<Option<i64>> {
     let text = text.trim_start();
     let sign = match text.chars().next() {
@@ -139,7 +140,8 @@ fn is_leap(year: i64) -> bool {
 
 fn days_in(year: i64, month: i64) -> i64 {
     match month {
-        2 => 28 + i64::from(is_leap(year)),
+        2 if is_leap(year) => 29,
+        2 => 28,
         4 | 6 | 9 | 11 => 30,
         _ => 31,
     }

@@ -3,7 +3,6 @@ use super::{
     answers::{is_nothing, mixed_types},
     columns::{Column, Header},
     csv::is_null,
-    edn::brief,
     fields::{is_acknowledgement, is_blank, is_failure, is_no, is_not_found, yes_or_no},
     http::{self, Outcome},
     legend::{Legend, flag},
@@ -11,6 +10,7 @@ use super::{
     row::{Row, Values},
     sheet::Record,
     status,
+    truncate::brief,
 };
 use crate::{HistoryError, Value, function::Function, hash::FastSet};
 
@@ -49,6 +49,8 @@ pub(super) fn recognise_found(header: &mut Header, records: &[Record], legend: &
         return;
     }
 
+    // The cell is a result if the read has no value elsewhere, and the cell is no flag. A 1 counts as a
+    // value.
     let is_result = |record: &Record| {
         let cell = |column| record.get(header.index_of(column)?);
         let function = cell(Column::Op).and_then(|name| Function::named(legend.function(name)?));
@@ -134,6 +136,8 @@ pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
     let has_answers = reads().filter_map(|row| row.get(Column::Output)).any(|cell| !is_word(cell));
 
     let Some(Row { header, .. }) = rows.first() else { return Column::Value };
+    // The output column has the results if the user says so, if it has more than status words, or if the
+    // value column has none. It cannot have them if it is empty for all reads.
     let is_declared =
         header.declared.contains(&Column::Output) && reads().any(|row| row.get(Column::Output).is_some());
     let has_only_values = reads().all(|row| row.get(Column::Output).is_none())
@@ -176,6 +180,7 @@ pub(super) fn keep_types_apart(rows: &mut [Row<'_>]) -> Result<(), HistoryError>
         [Column::Key, Column::Value, Column::From, Column::To].into_iter().chain(output)
     };
 
+    // Collect the unquoted values that are stored as texts, such as `true`. Only JSON has no header line.
     let mut unquoted = FastSet::default();
     for row in rows.iter().filter(|row| row.header.line.is_none() && row.legend.loose_types != Some(true)) {
         let texts = stored(row).filter(|column| !row.is_quoted(*column)).filter_map(|column| row.get(column));
@@ -185,6 +190,7 @@ pub(super) fn keep_types_apart(rows: &mut [Row<'_>]) -> Result<(), HistoryError>
         return Ok(());
     }
 
+    // A string with the same characters would equal such a value. Ask the user, unless the legend decides.
     for row in rows {
         for column in stored(row) {
             if !row.is_quoted(column) {
@@ -242,6 +248,7 @@ pub(super) fn values(rows: &[Row<'_>]) -> Values {
         let found = [Column::Value, Column::Output].map(|column| row.get(column));
         found.into_iter().flatten().any(|found| found.starts_with('['))
     };
+    // Appends build a string if there are also operations on whole values, or if no cell has a list.
     if has(&[Function::Write, Function::Put, Function::Cas, Function::Get, Function::Delete]) {
         if has(&[Function::Append]) { Values::Texts } else { Values::Whole }
     } else if has(&[Function::Append]) && !rows.iter().any(is_list) {

@@ -11,13 +11,13 @@ pub(super) fn is_drain(name: &str) -> bool {
 }
 
 /// Returns the values in the response of a drain.
-pub(super) fn taken(line: usize, response: &Edn) -> Result<Vec<Value>, HistoryError> {
-    let taken = match response {
+pub(super) fn values_of_response(line: usize, response: &Edn) -> Result<Vec<Value>, HistoryError> {
+    let values = match response {
         Edn::Nil => Some(Vec::new()),
-        list => list.elements().and_then(|taken| taken.iter().map(Edn::value).collect()),
+        list => list.elements().and_then(|elements| elements.iter().map(Edn::value).collect()),
     };
     let reason = "the value of a `drain` is the list of what it took, such as [1 2]; one value is taken by a `dequeue`";
-    taken.ok_or_else(|| HistoryError::NoOperation { line, reason: reason.to_owned() })
+    values.ok_or_else(|| HistoryError::NoOperation { line, reason: reason.to_owned() })
 }
 
 pub(super) fn unfinished(line: usize) -> HistoryError {
@@ -26,15 +26,18 @@ pub(super) fn unfinished(line: usize) -> HistoryError {
     HistoryError::Log { line, reason: reason.to_owned() }
 }
 
-/// Returns the values that a drain took, from a format whose reader took it for one dequeue.
-pub(super) fn taken_by(line: usize, drain: &Operation) -> Result<Vec<Value>, HistoryError> {
+/// Returns the values that a drain took, for formats whose reader parses a drain as one dequeue.
+pub(super) fn values_of_operation(line: usize, drain: &Operation) -> Result<Vec<Value>, HistoryError> {
     match &drain.returned.as_ref().ok_or_else(|| unfinished(line))?.output {
         Output::Array(values) => Ok(values.clone()),
         Output::Value(cell) => {
             // Python writes the strings of a list in single quotes.
             let text = cell.characters();
             let text = if text.starts_with("['") { text.replace('\'', "\"") } else { text };
-            taken(line, &Reader::new(&text).moved_to(&text, line).next_form()?.unwrap_or(Edn::Nil))
+            values_of_response(
+                line,
+                &Reader::new(&text).moved_to(&text, line).next_form()?.unwrap_or(Edn::Nil),
+            )
         }
         Output::Null | Output::Bool(_) => Ok(Vec::new()),
     }
@@ -47,15 +50,16 @@ impl HistoryBuilder {
         &mut self,
         line: usize,
         drain: &Operation,
-        taken: Vec<Value>,
+        values: Vec<Value>,
         clients: &mut Clients,
     ) -> Result<(), HistoryError> {
         let at = drain.returned.as_ref().ok_or_else(|| unfinished(line))?.at;
-        if at != drain.call && taken.len() > 1 {
+        if at != drain.call && values.len() > 1 {
             self.remark("the order of the values within one `drain` is not checked".to_owned());
         }
 
-        for found in taken.into_iter().map(Some).chain([None]) {
+        // The final `None` is the dequeue that finds the queue empty.
+        for found in values.into_iter().map(Some).chain([None]) {
             let client =
                 if at == drain.call || found.is_none() { drain.client } else { clients.beside(drain.client) };
             let returned = Some(Return { at, output: found.into() });

@@ -4,7 +4,7 @@ use std::{
     fmt::{self, Write as _},
 };
 
-use super::date;
+use super::{date, truncate::brief};
 use crate::{HistoryError, Value, sort};
 
 /// A form. Tags are dropped, except of instants and UUIDs; a set is a vector of its elements, in the order of
@@ -65,8 +65,8 @@ impl Edn {
     }
 }
 
-/// Formats a form as EDN. Equal forms look alike: the entries of a map come in the order of their texts, and
-/// a fraction has no zeros at its end.
+/// Formats a form as EDN. Equal forms give the same text: the entries of a map come in the order of their
+/// texts, and a fraction has no zeros at its end.
 impl fmt::Display for Edn {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -101,7 +101,7 @@ pub(crate) struct Reader<'a> {
 }
 
 /// Deeper nesting is a mistake, or an attack on the stack.
-const DEPTH: usize = 64;
+const MAX_DEPTH: usize = 64;
 
 impl<'a> Reader<'a> {
     pub(crate) fn new(text: &'a str) -> Self {
@@ -113,7 +113,7 @@ impl<'a> Reader<'a> {
         Reader { is_json: true, ..Reader::new(text) }
     }
 
-    /// Returns the same reader at another place of the text, which is in this line.
+    /// Returns a reader of the same syntax that reads `rest`, and counts lines from `line`.
     pub(crate) fn moved_to(&self, rest: &'a str, line: usize) -> Self {
         Reader { rest, line, ..*self }
     }
@@ -128,8 +128,8 @@ impl<'a> Reader<'a> {
         self.line
     }
 
-    /// Returns the line of the next form.
-    pub(crate) fn line(&mut self) -> Result<usize, HistoryError> {
+    /// Skips whitespace and comments, and returns the line at which the next form begins.
+    pub(crate) fn skip_to_form(&mut self) -> Result<usize, HistoryError> {
         self.skip_blank(0)?;
         Ok(self.line)
     }
@@ -143,17 +143,17 @@ impl<'a> Reader<'a> {
     /// Steps into a vector, if there is one, so that its elements come form by form.
     pub(crate) fn enter_vector(&mut self) -> Result<bool, HistoryError> {
         self.skip_blank(0)?;
-        Ok(self.take_if(|c| c == '[' || c == '(').is_some())
+        Ok(self.consume_if(|c| c == '[' || c == '(').is_some())
     }
 
-    /// Steps out again; false when there is another element.
+    /// Consumes the closing bracket of a vector. Returns false if another element comes first.
     pub(crate) fn leave_vector(&mut self) -> Result<bool, HistoryError> {
         self.skip_blank(0)?;
-        Ok(self.take_if(|c| c == ']' || c == ')').is_some())
+        Ok(self.consume_if(|c| c == ']' || c == ')').is_some())
     }
 
     fn form(&mut self, depth: usize) -> Result<Edn, HistoryError> {
-        if depth > DEPTH {
+        if depth > MAX_DEPTH {
             return Err(self.bad("it nests too deeply"));
         }
         self.skip_blank(depth)?;
@@ -173,11 +173,12 @@ impl<'a> Reader<'a> {
 
     /// Reads a set, or a form with a tag before it. `##Inf` is a number.
     fn tagged(&mut self, depth: usize) -> Result<Edn, HistoryError> {
-        self.take(1);
+        self.consume(1);
         if self.rest.starts_with('#') {
             return self.atom();
         }
         if self.rest.starts_with('{') {
+            // Sorting makes equal sets equal vectors.
             let mut elements = self.sequence('}', depth)?;
             sort::by_key(&mut elements, Edn::to_string);
             return Ok(Edn::Vector(elements));
@@ -195,11 +196,11 @@ impl<'a> Reader<'a> {
     }
 
     fn sequence(&mut self, close: char, depth: usize) -> Result<Vec<Edn>, HistoryError> {
-        self.take(1);
+        self.consume(1);
         let mut elements = Vec::new();
         loop {
             self.skip_blank(depth)?;
-            if self.take_if(|c| c == close).is_some() {
+            if self.consume_if(|c| c == close).is_some() {
                 return Ok(elements);
             }
             elements.push(self.form(depth + 1)?);
@@ -207,11 +208,11 @@ impl<'a> Reader<'a> {
     }
 
     fn map(&mut self, depth: usize) -> Result<Edn, HistoryError> {
-        self.take(1);
+        self.consume(1);
         let mut entries: Vec<(Edn, Edn)> = Vec::new();
         loop {
             self.skip_blank(depth)?;
-            if self.take_if(|c| c == '}').is_some() {
+            if self.consume_if(|c| c == '}').is_some() {
                 return Ok(Edn::Map(entries));
             }
 
@@ -220,7 +221,7 @@ impl<'a> Reader<'a> {
                 return Err(self.bad(&format!("a map has the key {} twice", brief(&key))));
             }
             self.skip_blank(depth)?;
-            if self.is_json && self.take_if(|c| c == ':').is_none() {
+            if self.is_json && self.consume_if(|c| c == ':').is_none() {
                 return Err(self.bad(&format!("the key {} is not followed by a colon", brief(&key))));
             }
             entries.push((key, self.form(depth + 1)?));
@@ -233,7 +234,7 @@ impl<'a> Reader<'a> {
         while let Some((index, character)) = characters.next() {
             match character {
                 '"' => {
-                    self.take(index + 1);
+                    self.consume(index + 1);
                     return Ok(Edn::Scalar(text.into()));
                 }
                 '\\' => text.push(match characters.next() {
@@ -260,11 +261,12 @@ impl<'a> Reader<'a> {
         Err(self.bad("a string has no closing quote"))
     }
 
+    /// Reads a character, a constant, a number, a keyword or a symbol.
     fn atom(&mut self) -> Result<Edn, HistoryError> {
         // What follows a backslash is a character, even a bracket.
         let escaped = self.rest.strip_prefix('\\').and_then(|rest| rest.chars().next());
         if let Some(character) = escaped {
-            self.take(1 + character.len_utf8());
+            self.consume(1 + character.len_utf8());
             let rest = self.token();
             return Ok(Edn::Other(format!("\\{character}{rest}")));
         }
@@ -277,13 +279,14 @@ impl<'a> Reader<'a> {
             "true" => Edn::Bool(true),
             "false" => Edn::Bool(false),
             _ => {
+                // The suffix `N` marks a big integer, which is an ordinary number if it fits 64 bits.
                 let digits = token.strip_suffix('N').unwrap_or(token);
-                match digits.parse::<i64>().map(|_| Value::parse(digits)) {
-                    Ok(number @ Value::Number(_)) => Edn::Scalar(number),
-                    _ => match token.strip_prefix(':') {
-                        Some(name) => Edn::Keyword(name.to_owned()),
-                        None => Edn::Other(token.to_owned()),
-                    },
+                if let Some(number) = Value::parse_number(digits) {
+                    Edn::Scalar(Value::Number(number))
+                } else if let Some(name) = token.strip_prefix(':') {
+                    Edn::Keyword(name.to_owned())
+                } else {
+                    Edn::Other(token.to_owned())
                 }
             }
         })
@@ -292,18 +295,18 @@ impl<'a> Reader<'a> {
     fn token(&mut self) -> &'a str {
         let ends = |c: char| c.is_whitespace() || ",;\"{}[]()".contains(c);
         let end = self.rest.find(ends).unwrap_or(self.rest.len());
-        self.take(end)
+        self.consume(end)
     }
 
     /// Skips spaces, commas, comments, and forms that `#_` discards.
     fn skip_blank(&mut self, depth: usize) -> Result<(), HistoryError> {
         loop {
             let end = self.rest.find(|c: char| !c.is_whitespace() && c != ',').unwrap_or(self.rest.len());
-            self.take(end);
+            self.consume(end);
             if self.rest.starts_with(';') {
-                self.take(self.rest.find('\n').unwrap_or(self.rest.len()));
+                self.consume(self.rest.find('\n').unwrap_or(self.rest.len()));
             } else if self.rest.starts_with("#_") {
-                self.take(2);
+                self.consume(2);
                 self.form(depth + 1)?;
             } else {
                 return Ok(());
@@ -311,17 +314,18 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn take_if(&mut self, wanted: impl Fn(char) -> bool) -> Option<char> {
+    fn consume_if(&mut self, wanted: impl Fn(char) -> bool) -> Option<char> {
         let next = self.rest.chars().next().filter(|next| wanted(*next))?;
-        self.take(next.len_utf8());
+        self.consume(next.len_utf8());
         Some(next)
     }
 
-    fn take(&mut self, bytes: usize) -> &'a str {
-        let (taken, rest) = self.rest.split_at(bytes);
-        self.line += taken.matches('\n').count();
+    /// Advances by this many bytes, counts the lines in them, and returns them.
+    fn consume(&mut self, bytes: usize) -> &'a str {
+        let (consumed, rest) = self.rest.split_at(bytes);
+        self.line += consumed.matches('\n').count();
         self.rest = rest;
-        taken
+        consumed
     }
 
     pub(crate) fn bad(&self, reason: &str) -> HistoryError {
@@ -371,44 +375,6 @@ fn escaped(rest: &str) -> Option<(char, usize)> {
     }
     let character = char::decode_utf16([first, unit(6)?]).next()?.ok()?;
     Some((character, 10))
-}
-
-/// Shortens a long sentence by eliding its middle.
-pub(crate) fn shortened(sentence: &str) -> String {
-    const ENDS: usize = 150;
-    if sentence.chars().nth(2 * ENDS).is_none() {
-        return sentence.to_owned();
-    }
-
-    let beginning: String = sentence.chars().take(ENDS).collect();
-    let mut end: Vec<char> = sentence.chars().rev().take(ENDS).collect();
-    end.reverse();
-    format!("{beginning} … {}", end.into_iter().collect::<String>())
-}
-
-/// Formats part of a history for a message, and truncates it if it is long.
-pub(crate) fn brief(shown: impl fmt::Display) -> String {
-    /// Writes this many characters, and then refuses more, so that a value of 100 MB is never written out.
-    struct Beginning {
-        text: String,
-        left: usize,
-    }
-
-    impl fmt::Write for Beginning {
-        fn write_str(&mut self, more: &str) -> fmt::Result {
-            for character in more.chars() {
-                self.left = self.left.checked_sub(1).ok_or(fmt::Error)?;
-                self.text.push(character);
-            }
-            Ok(())
-        }
-    }
-
-    let mut beginning = Beginning { text: String::new(), left: 80 };
-    if write!(beginning, "{shown}").is_err() {
-        beginning.text.push('…');
-    }
-    beginning.text
 }
 
 #[cfg(test)]
@@ -467,12 +433,5 @@ mod tests {
         ] {
             assert_ne!(value(one), value(other));
         }
-    }
-
-    #[test]
-    fn a_long_value_is_not_repeated() {
-        assert_eq!(brief("x"), "x");
-        let long = brief("x".repeat(1000));
-        assert_eq!((long.chars().count(), long.chars().last()), (81, Some('…')));
     }
 }

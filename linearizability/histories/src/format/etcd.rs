@@ -6,9 +6,10 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::{
-    edn::{Edn, brief},
+    edn::Edn,
     json::{Natural, Objects, complaint, first_object},
     recorder::Clients,
+    truncate::brief,
 };
 use crate::{
     History, HistoryBuilder, HistoryError, Op, Operation,
@@ -80,7 +81,9 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
             .ok()
             .filter(|at| *at < i64::MAX as u64 && response.error.is_empty() && !has_error);
         let may_write = request.r#type == Kind::LeaseRevoke || steps().any(|step| step.r#type != Kind::Range);
-        unknown += usize::from(may_write && returned.is_none());
+        if may_write && returned.is_none() {
+            unknown += 1;
+        }
 
         let operation = match returned {
             Some(at) => {

@@ -13,13 +13,14 @@
 //! does.
 use super::{
     columns::Column,
-    edn::{Edn, Reader, brief},
+    edn::{Edn, Reader},
     fields::{Unread, is_acknowledgement, is_blank, is_failure, is_flag, is_no},
     json::Objects,
     keys::Columns,
     legend::Legend,
     outcomes::question,
     times::moment,
+    truncate::brief,
 };
 use crate::{HistoryError, Value, function::Function, sort};
 
@@ -157,7 +158,7 @@ impl<'a> Events<'a> {
 
         if self.is_vector && self.reader.leave_vector()? {
             self.is_vector = false;
-            let line = self.reader.line()?;
+            let line = self.reader.skip_to_form()?;
             return match self.reader.next_form()? {
                 None => Ok(None),
                 Some(form) => {
@@ -167,7 +168,7 @@ impl<'a> Events<'a> {
             };
         }
 
-        let line = self.reader.line()?;
+        let line = self.reader.skip_to_form()?;
         Ok(self.reader.next_form()?.map(|form| (line, form)))
     }
 
@@ -485,6 +486,7 @@ fn is_like_event(line: &str) -> bool {
     let is_operation = |word: &str| {
         word.strip_prefix(':').is_some_and(|name| name == "txn" || Function::named(name).is_some())
     };
+    // The line begins as an event does: a process, and then a keyword.
     if let [process, kind, ..] = words[..]
         && kind.starts_with(':')
         && (process.parse::<u64>().is_ok() || process == ":nemesis")
@@ -492,6 +494,8 @@ fn is_like_event(line: &str) -> bool {
         return true;
     }
 
+    // Otherwise look for a process, a type and an operation anywhere in the line, since a prefix may precede
+    // them. A `{` in place of the process begins a map.
     words.windows(3).enumerate().any(|(index, row)| {
         let (process, kind, function) = (row[0], row[1], row[2]);
         (index == 0 || process.parse::<u64>().is_ok())

@@ -7,11 +7,11 @@ use super::{
     answers::is_nothing,
     columns::{Column, letters},
     doubts::is_answered,
-    edn::brief,
     http,
     keys::KeyColumns,
     legend::{argument, flag},
     outcomes::is_indefinite,
+    truncate::brief,
 };
 use crate::{HistoryError, function::Function, hash::FastMap, sort};
 
@@ -194,10 +194,12 @@ impl Unread {
             return Ok(());
         }
 
+        // The field's name selects which of its values matter. That rule is cached by name.
         let matters = match self.names.get(name) {
             Some(known) => *known,
             None => *self.names.entry(name.to_owned()).or_insert(Matters::of(name)),
         };
+        // 404 is an ordinary answer: the key does not exist.
         let is_bad_code = || http::number(text).is_some_and(|code| (300..600).contains(&code) && code != 404);
         let may_change_verdict = match matters {
             Matters::Never => false,
@@ -209,6 +211,7 @@ impl Unread {
             Matters::IfFalse => is_no(text) || text == "0",
             Matters::IfFailure => is_failure(text) || is_no(text) || is_bad_code(),
             Matters::IfKeyHasSeveral if self.declared.is_some() => false,
+            // The field says where the key lives. Two places for one key suggest two different objects.
             Matters::IfKeyHasSeveral => {
                 self.homes.entry((name.to_owned(), key.to_owned())).or_insert_with(|| text.to_owned()) != text
             }
@@ -233,12 +236,14 @@ impl Unread {
 /// Returns the flags that say what a field of this operation means.
 pub(crate) fn remedy(name: &str, function: &str) -> String {
     let column = |role| flag("column", name, role);
+    // An operation that only acknowledges has no use for a value, so there is no role to propose.
     if Column::named(name) == Some(Column::Value)
         && Function::named(function).is_some_and(Function::is_silent)
     {
         return "if it makes no difference, pass --ignore-write-results".to_owned();
     }
 
+    // Propose the roles that a field of this name is likely to have. Ignoring it is always the last choice.
     let is_expiry = ["ttl", "expir", "lease"].iter().any(|start| letters(name).starts_with(start));
     let meanings = match Matters::of(name) {
         Matters::IfSet if is_expiry => "no model has keys that expire".to_owned(),

@@ -9,7 +9,7 @@ use super::{
     answers::NO_VALUE,
     columns::Column,
     drain,
-    edn::{Edn, brief},
+    edn::Edn,
     events::{Event, Events, Kind as EventKind, lacks_member},
     fields::{Unread, is_acknowledgement, is_failure, is_no},
     http::Outcome,
@@ -19,6 +19,7 @@ use super::{
     recorder::{End, Recorder},
     row::Row,
     survey::{Shape, Survey},
+    truncate::brief,
 };
 use crate::{
     DataType, Format, History, HistoryBuilder, HistoryError, Op, Output, Value,
@@ -379,7 +380,7 @@ impl Reader {
         let (key, taken) = self.key_and_value(ended);
         Ok(End::Drained {
             key: self.key_and_value(called).0.or(key),
-            taken: drain::taken(ended.line, &taken)?,
+            taken: drain::values_of_response(ended.line, &taken)?,
         })
     }
 
@@ -389,11 +390,13 @@ impl Reader {
         let second = |pair: &Edn| pair.elements().filter(|pair| pair.len() == 2).map(|pair| pair[1].clone());
         match (self.survey.shape, event.value.elements()) {
             (Shape::Plain, _) | (_, None) => (key, event.value.clone()),
+            // A compare-and-set may be written flat, as `[key from to]`.
             (_, Some([own_key, from, to]))
                 if self.function(event).is_ok_and(|function| function == Function::Cas) =>
             {
                 (key.or_else(|| own_key.value()), Edn::Vector(vec![from.clone(), to.clone()]))
             }
+            // The value is `[key value]`, or `[key [version value]]` in a versioned history.
             (shape, Some([own_key, value])) => {
                 let unversioned = if shape == Shape::Versioned { second(value) } else { None };
                 (key.or_else(|| own_key.value()), unversioned.unwrap_or_else(|| value.clone()))

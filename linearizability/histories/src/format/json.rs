@@ -158,7 +158,7 @@ pub(crate) fn array(values: &[Value]) -> String {
 /// message is left out.
 pub(crate) fn complaint(error: &serde_json::Error) -> String {
     let message = error.to_string();
-    super::edn::shortened(message.split(" at line ").next().unwrap_or(&message))
+    super::truncate::shortened(message.split(" at line ").next().unwrap_or(&message))
 }
 
 /// Returns the objects of a text one by one, each with its line, if they stand in an array or are written
@@ -185,10 +185,10 @@ impl<'a> Iterator for Objects<'a> {
 
     fn next(&mut self) -> Option<(usize, &'a str)> {
         let start = self.rest.find(|c: char| !c.is_whitespace() && !"[],".contains(c))?;
-        self.take(start);
+        self.consume(start);
         let line = self.line;
         let end = end_of_object(self.rest).unwrap_or(self.rest.len());
-        Some((line, self.take(end)))
+        Some((line, self.consume(end)))
     }
 }
 
@@ -197,11 +197,11 @@ impl<'a> Objects<'a> {
         Objects { rest: text, line: 1 }
     }
 
-    fn take(&mut self, bytes: usize) -> &'a str {
-        let (taken, rest) = self.rest.split_at(bytes);
-        self.line += taken.matches('\n').count();
+    fn consume(&mut self, bytes: usize) -> &'a str {
+        let (consumed, rest) = self.rest.split_at(bytes);
+        self.line += consumed.matches('\n').count();
         self.rest = rest;
-        taken
+        consumed
     }
 }
 

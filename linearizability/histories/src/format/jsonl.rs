@@ -16,10 +16,10 @@ use std::{
 use serde::{Deserialize, Deserializer};
 
 use super::{
-    edn::brief,
     json::{Json, Natural, Who, array, complaint, records},
     legend::flag,
     recorder::Clients,
+    truncate::brief,
 };
 use crate::{
     History, HistoryBuilder, HistoryError, Op, Operation, Output, Return, Value,

@@ -11,8 +11,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use super::{
     columns::{Column, Meaning},
-    edn::brief,
     fields::yes_or_no,
+    truncate::brief,
 };
 use crate::{
     HistoryError, Value,
@@ -180,6 +180,7 @@ impl Columns {
             return Ok(());
         }
 
+        // A declared key with a usual name was read as the ordinary key, so it is not in `found`.
         let is_missing = |(part, name): &(usize, &String)| {
             !(self.found.contains(part) || has_keys && Column::named(name) == Some(Column::Key))
         };
@@ -231,6 +232,7 @@ impl Columns {
         open.map(|column| (&*column.name, roles(column))).collect()
     }
 
+    /// Guesses what an unread column is. Returns `None` if it gives no reason to split the history.
     fn suspicion(&self, column: &UnreadColumn) -> Option<Suspicion> {
         let cells: Vec<u64> = self.cells(column).into_iter().flatten().collect();
         let all = self.operations.len();
@@ -240,9 +242,13 @@ impl Columns {
         let is_time = Meaning::of(&column.name)
             .is_some_and(|meaning| matches!(meaning.column, Column::Start | Column::End | Column::Latency));
         let is_measured = is_time || column.has_fractions && !column.has_words;
+        // A column is more likely a label than a key if its name says so, it has measurements, or at least
+        // half of the operations lack it.
         let is_label = LABELS.contains(&&*word) || is_measured || 2 * cells.len() <= all;
         let is_constant = distinct == 0 || distinct == 1 && cells.len() == all;
 
+        // Splitting by a constant column changes nothing. A column that differs in every row is taken for a
+        // serial number or a measurement, unless the history is so short that keys might differ by chance.
         if is_constant || distinct == all && (all >= LONG || is_measured || SERIALS.contains(&&*word)) {
             None
         } else if is_label {

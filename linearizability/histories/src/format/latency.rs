@@ -8,10 +8,10 @@
 use super::{
     columns::{Column, Header, Meaning},
     date,
-    edn::brief,
     legend::flag,
     sheet::Record,
     times::{Decimal, decimal},
+    truncate::brief,
 };
 use crate::{HistoryError, sort};
 

@@ -1,6 +1,6 @@
 //! A legend holds the user's meanings for the names and values of a file. Errors ask for these meanings by
 //! their flags.
-use super::{columns::Meaning, edn::brief};
+use super::{columns::Meaning, truncate::brief};
 use crate::function::{self, Function};
 
 /// The meanings of a file's columns, operations and values. They outrank the reader's guesses.
@@ -92,7 +92,8 @@ impl Legend {
         Ok(self)
     }
 
-    /// Returns the declared meaning of a column, which is `Some(None)` if the column is ignored.
+    /// Returns the declared meaning of a column: `None` if the legend does not mention the column, and
+    /// `Some(None)` if it ignores the column.
     pub(super) fn role(&self, name: &str) -> Option<Option<Meaning>> {
         self.columns.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, role)| *role)
     }
@@ -135,8 +136,9 @@ fn bare(declaration: &str) -> String {
     declaration.trim().trim_start_matches(':').to_ascii_lowercase()
 }
 
+/// Parses `NAME=MEANING` and adds it to `declared`. `how` describes the syntax, for the error.
 fn declare<T: PartialEq>(
-    known: &mut Vec<(String, T)>,
+    declared: &mut Vec<(String, T)>,
     option: &str,
     declaration: &str,
     how: &str,
@@ -146,10 +148,10 @@ fn declare<T: PartialEq>(
     let (name, meaning) =
         parsed.ok_or_else(|| LegendError(format!("--{option} {declaration}: write {how}")))?;
 
-    if known.iter().any(|(other, earlier)| other == name && *earlier != meaning) {
+    if declared.iter().any(|(other, earlier)| other == name && *earlier != meaning) {
         return Err(LegendError(format!("--{option} gives `{name}` two meanings; leave one of them out")));
     }
-    known.push((name.to_owned(), meaning));
+    declared.push((name.to_owned(), meaning));
     Ok(())
 }
 

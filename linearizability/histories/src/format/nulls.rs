@@ -20,11 +20,12 @@ struct Emptied {
 
 impl Nulls {
     /// Empties the cells that may be nulls.
-    pub(super) fn take(rows: &mut [Row<'_>]) -> Nulls {
+    pub(super) fn empty_cells(rows: &mut [Row<'_>]) -> Nulls {
         let mut nulls = Nulls::default();
         let written: FastSet<String> =
             doubts::written(rows).into_iter().filter(|text| is_null(text)).map(Into::into).collect();
 
+        // Only CSV has a header line. A word that is quoted, or that some operation writes, is a value.
         for (number, row) in rows.iter_mut().enumerate().filter(|(_, row)| row.header.line.is_some()) {
             for column in [Column::Value, Column::From, Column::To, Column::Owner, Column::Output] {
                 let Some(text) = row.get(column).filter(|text| is_null(text)) else { continue };
@@ -38,7 +39,7 @@ impl Nulls {
         nulls
     }
 
-    /// Puts back the results of reads that may be values after all. The builder asks the user about those.
+    /// Restores the emptied results of reads that may be real values. The builder asks the user about those.
     pub(super) fn restore(mut self, rows: &mut [Row<'_>], outcomes: &[Outcome]) {
         let is_blank = |row: &Row<'_>, outcome: &Outcome| {
             Row::is_lookup(row.function) && *outcome == Outcome::Answered && row.response().is_none()

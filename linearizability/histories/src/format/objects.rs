@@ -86,11 +86,13 @@ impl<'a> Source<'a> {
         let mut cells = Vec::new();
         for (name, member) in object.entries() {
             let name = format!("{prefix}{}", name.text());
+            // A nested object is flattened into cells such as `request.key`.
             if !member.entries().is_empty() && self.is_group(&name) {
                 cells.extend(self.cells(&format!("{name}."), member));
                 continue;
             }
 
+            // A short array of arguments is flattened by position, into cells such as `args.0`.
             if let Some(arguments) = member.elements()
                 && arguments.len() <= MAX_ARGUMENTS
                 && Meaning::of(&name).is_none()

@@ -34,10 +34,12 @@ pub(super) fn complete(legend: &Legend, first: &[Cell]) -> Legend {
     let unread =
         || first.iter().filter(|cell| legend.role(&cell.name).is_none() && Meaning::of(&cell.name).is_none());
 
+    // A table without times or a type may have the type in an unknown column, whose first cell says "call".
     let is_call = |cell: &&Cell| cell.text.as_deref().is_some_and(|text| is_among(&CALLS, text));
     let has_type_or_times = [Column::Type, Column::Start, Column::End, Column::Latency].into_iter().any(has);
     let kind = if has_type_or_times { None } else { unread().find(is_call) };
 
+    // A table of calls and returns needs one time for each row. Its column is recognised by name.
     let is_time = |cell: &&Cell| {
         let first_word = cell.name.split('_').next().unwrap_or_default();
         is_among(&["time", "timestamp", "@timestamp", "ts", "t", "at"], first_word)

@@ -17,11 +17,12 @@ mod members;
 use self::members::Conventions;
 use super::{
     drain,
-    edn::{Edn, Reader, brief},
+    edn::{Edn, Reader},
     fields::Unread,
     http::Outcome,
     json::{Objects, first_object},
     recorder::Clients,
+    truncate::brief,
 };
 use crate::{History, HistoryBuilder, HistoryError, Legend, Operation, Value, hash::FastMap, sort};
 
@@ -80,7 +81,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
 
         // A drain empties a queue, and is recorded as a series of dequeues.
         if first_member(&call.input, members::NAME).and_then(Edn::word).is_some_and(drain::is_drain) {
-            let taken = drain::taken_by(call.line, &operation)?;
+            let taken = drain::values_of_operation(call.line, &operation)?;
             return builder.push_drain(call.line, &operation, taken, &mut clients);
         }
         builder.push_of(call.line, operation, &clients)
@@ -114,6 +115,7 @@ impl Call {
     /// Renames the members of the input and the output, and the operation. Returns `None` if the legend
     /// ignores the operation.
     fn translated(mut self, legend: &Legend) -> Option<Call> {
+        // Drop the members that the legend ignores, and name the other declared ones by their roles.
         for form in [&mut self.input, &mut self.output] {
             let Edn::Map(entries) = form else { continue };
             entries.retain(|(name, _)| legend.role(&name.text()) != Some(None));
@@ -124,6 +126,7 @@ impl Call {
             }
         }
 
+        // Replace the operation's name by the one that the legend declares for it.
         if let Edn::Map(entries) = &mut self.input {
             for (_, name) in entries.iter_mut().filter(|(name, _)| members::NAME.contains(&&*name.text())) {
                 let text = name.text().into_owned();

@@ -57,6 +57,8 @@ impl Quotes {
                     self.visit(line, member, is_data)?;
                 }
             }
+            // The same characters have occurred without quotes. Ask the user, or keep the quotes if types are
+            // strict.
             Edn::Scalar(string @ Value::Text(_)) if self.unquoted.contains(string) => {
                 if asks {
                     return Err(mixed_types(line, &*string, &string.characters()));
@@ -65,9 +67,11 @@ impl Quotes {
                     *string = string.to_string().into();
                 }
             }
+            // Remember the string, in case its characters occur without quotes later.
             Edn::Scalar(string @ Value::Text(_)) if asks => {
                 self.quoted.insert(string.clone());
             }
+            // These forms are stored as texts, so they would equal a string of the same characters.
             Edn::Bool(_) | Edn::Keyword(_) | Edn::Other(_) if is_data => {
                 let as_string = Value::from(form.to_string());
                 if self.quoted.contains(&as_string) {

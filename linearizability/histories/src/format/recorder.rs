@@ -1,10 +1,11 @@
 //! Pairs a list of calls and returns into operations. Their places in the list are their times, unless events
 //! have their own.
 use super::{
-    edn::{Edn, brief},
+    edn::Edn,
     events::Event,
     json::Who,
     outcomes::{Ending, Evidence},
+    truncate::brief,
 };
 use crate::{
     History, HistoryBuilder, HistoryError, Op, Operation, Output, Return, Value, hash::FastMap, sort,
@@ -155,7 +156,7 @@ impl Clock {
 #[derive(Default)]
 pub(crate) struct Clients {
     /// The client of each process name.
-    known: FastMap<String, u64>,
+    by_name: FastMap<String, u64>,
     /// The current client of each numbered process that has left an operation unanswered.
     replaced: FastMap<u64, u64>,
     /// The names of the processes that were given numbers, which count from `FIRST` on.
@@ -178,11 +179,11 @@ impl Clients {
             }
             name => {
                 let name = name.to_string();
-                if let Some(known) = self.known.get(&name) {
+                if let Some(known) = self.by_name.get(&name) {
                     return *known;
                 }
                 let new = self.new_client(process);
-                self.known.insert(name, new);
+                self.by_name.insert(name, new);
                 new
             }
         }
@@ -193,7 +194,7 @@ impl Clients {
         let new = self.new_client(process);
         match process {
             Edn::Scalar(Value::Number(number @ 0..)) => self.replaced.insert(*number as u64, new),
-            name => self.known.insert(name.to_string(), new),
+            name => self.by_name.insert(name.to_string(), new),
         };
     }
 

@@ -5,7 +5,7 @@ use super::{
     answers::NO_VALUE,
     columns::{Column, Header},
     csv::is_null,
-    edn::{Edn, brief},
+    edn::Edn,
     fields::{self, Unread, is_acknowledgement, is_blank, yes_or_no},
     http::Outcome,
     json::Json,
@@ -14,6 +14,7 @@ use super::{
     recorder::Clients,
     sheet::Record,
     times::Times,
+    truncate::brief,
 };
 use crate::{
     HistoryError, Op, Operation, Output, Value,
@@ -223,6 +224,8 @@ impl<'a> Row<'a> {
             let Some(text) = self.record.get(index) else { continue };
             let is_unread = match column {
                 Some(Column::Key) => continue,
+                // Only lock operations read the owner. They do not read the value if there is an output
+                // column.
                 Some(Column::Owner) => !is_of_lock,
                 Some(Column::Value) => is_of_lock && self.header.index_of(Column::Output).is_some(),
                 read => read.is_none(),
@@ -252,6 +255,8 @@ impl<'a> Row<'a> {
             Value::Text(name) => Edn::Keyword(name.to_string()),
         };
         let end = self.end(&outcome);
+        // An unanswered operation stays open forever, so its client cannot be used again. If the table has no
+        // clients, each operation gets its own.
         let client = if end.is_some() && !self.legend.no_clients {
             clients.of(&client)
         } else {
@@ -298,7 +303,8 @@ impl<'a> Row<'a> {
                 }
                 // Some tables have one column for the value that any operation writes.
                 _ if column == Column::Value => {
-                    read(Column::To).or_else(|| self.legend.is_absent("").map(|_| "".into()))
+                    let is_empty_declared = || self.legend.is_absent("").is_some();
+                    read(Column::To).or_else(|| is_empty_declared().then(|| "".into()))
                 }
                 _ => None,
             });
@@ -341,8 +347,10 @@ impl<'a> Row<'a> {
 
     fn lacks_argument(&self, column: Column, field: &str) -> HistoryError {
         let name = self.get(Column::Op).unwrap_or_default();
+        // Propose the first few unread columns for the missing argument.
         let mut flags: Vec<String> =
             self.record.others.iter().take(8).map(|(other, _)| flag("column", other, field)).collect();
+        // A compare-and-set has two arguments, so an unread column may also be its new value.
         if self.function == Function::Cas && !self.header.has(Column::To) {
             let role = if self.header.has(Column::Value) && column != Column::To { "to" } else { "value" };
             flags.extend(self.record.others.iter().take(8).map(|(other, _)| flag("column", other, role)));
@@ -357,6 +365,7 @@ impl<'a> Row<'a> {
             flags.join(" or "),
             flag("operation", name, if self.function == Function::Remove { "delete" } else { "OPERATION" })
         );
+        // The column exists and its cell is empty, which the user may have meant.
         if column == Column::Value && self.header.has(column) {
             reason += "; if it writes the empty text, pass --value \"=literal\", and if it clears the key, --value \"=absent\"";
         }
@@ -372,6 +381,7 @@ impl<'a> Row<'a> {
     /// no argument occupies it.
     fn response_column(&self) -> Column {
         let function = self.function;
+        // A compare-and-set leaves the value column free only if `from` and `to` have both its arguments.
         let is_occupied = Self::takes_value(function)
             || function.counts()
             || function == Function::Cas

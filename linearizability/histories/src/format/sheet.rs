@@ -6,9 +6,10 @@ use super::{
     columns::{Column, Header, Meaning},
     csv::{self, is_null},
     date,
-    edn::{brief, fraction},
+    edn::fraction,
     legend::{Legend, flag},
     times::decimal,
+    truncate::brief,
 };
 use crate::{HistoryError, function::Function, hash::FastMap};
 
@@ -184,6 +185,7 @@ impl Sheet {
         let line = self.header.line.unwrap_or(1);
         let has = |column| self.header.has(column);
         let is_seen = |name: &str| self.meanings.keys().any(|seen| seen.eq_ignore_ascii_case(name));
+        // Each column that the legend gives a role must exist.
         if let Some((name, _)) =
             self.legend.columns.iter().find(|(name, role)| role.is_some() && !is_seen(name))
         {
@@ -194,6 +196,7 @@ impl Sheet {
             return Err(HistoryError::NoOperation { line, reason });
         }
 
+        // Any two of these give the third. With a type column, calls and returns have rows of their own.
         let times = [Column::Start, Column::End, Column::Latency];
         let has_times = has(Column::Type) || times.into_iter().filter(|column| has(*column)).count() > 1;
         let is_time = |text: &str| {
@@ -204,6 +207,7 @@ impl Sheet {
         let is_operation = |text: &str| Function::named(text).is_some();
         let ask = |role: &str, fits: &dyn Fn(&str) -> bool| self.propose(first, role, fits);
 
+        // Ask for all missing columns in one error.
         let mut questions = Vec::new();
         if !has(Column::Client) && !self.legend.no_clients {
             questions.push(format!(

@@ -63,6 +63,7 @@ impl<'a> Statuses<'a> {
         let has_codes = |column: &Column| http::are_codes(rows.iter().filter_map(|row| row.get(*column)));
         let silent = || rows.iter().filter(|row| row.function.is_silent());
         let is_delete = |row: &&Row<'_>| row.function == Function::Delete;
+        // A row spells out its success by an acknowledgement, a code 2xx, or `true` as a yes-or-no answer.
         let is_confirmed = |row: &&Row<'_>| {
             let mut cells =
                 [Column::Ok, Column::Status, Column::Code].into_iter().filter_map(|column| row.get(column));
@@ -180,21 +181,26 @@ impl<'a> Statuses<'a> {
             (rank, meaning.outcome(function), Evidence::Word(word))
         };
 
+        // A bare failure gives no cause, so it does not prove that the operation had no effect.
         let is_bare = is_bare_failure(word) || yes_or_no(word) == Some(false);
         let is_absent =
             is_not_found(word) || is_lack(word) && Row::is_lookup(function) && !function.is_read();
 
         match self.glossary.of(function, word) {
+            // The glossary comes first. A bare word keeps its low rank, unless it is defined exactly, and as
+            // something other than "not found".
             Some(meaning)
                 if is_bare && (meaning == Meaning::NotFound || self.glossary.exact(word).is_none()) =>
             {
                 signal(Rank::Bare, meaning)
             }
             Some(meaning) => signal(Rank::Defined, meaning),
+            // The glossary does not define the word, so the built-in vocabulary applies.
             None if is_bare => self.bare(function, word),
             None if is_absent && function == Function::Delete => missed_delete(Rank::Absent, word),
             None if is_absent && !function.is_silent() => signal(Rank::Absent, Meaning::NotFound),
             None if is_indefinite(word) => signal(Rank::Lost, Meaning::Unknown),
+            // Patterns are the last resort. Without a match, the outcome is unknown.
             None => match self.glossary.by_pattern(word) {
                 Some(meaning) => signal(Rank::Unfamiliar, meaning),
                 None if may_succeed && !is_absent => {
@@ -273,6 +279,8 @@ impl<'a> Statuses<'a> {
     fn deletion<'r>(&self, row: &Row<'_>, cell: &'r str) -> Option<Signal<'r>> {
         let has_removed = yes_or_no(cell)?;
         let has_both = self.deleted.len() == 2;
+        // Decide whether the cell counts the removed keys. If the table has both answers, it is no constant
+        // return code. A 1 is also a count if no write returns 1.
         let is_count = match cell {
             _ if row.legend.delete_counts => true,
             "0" => has_both,
@@ -281,6 +289,7 @@ impl<'a> Statuses<'a> {
         };
 
         let outcome = match self.glossary.scoped(Function::Delete, cell) {
+            // The user's definition for deletes overrides that guess.
             Some(Meaning::Ok) => Outcome::AnsweredWith(Output::Null),
             Some(meaning) => meaning.outcome(Function::Delete),
             None if is_count => Outcome::AnsweredWith(Output::Value(i64::from(has_removed).into())),
@@ -296,17 +305,20 @@ impl<'a> Statuses<'a> {
         let cell = row.get(Column::Found)?;
         let function = row.function;
         let output = match yes_or_no(cell) {
+            // The cell is no flag. For a read it may still be a status word.
             None if Row::is_lookup(function) => return self.status(row, Column::Found),
             None => return None,
             Some(false) if Row::is_lookup(function) => Output::Null,
             Some(is_found) if function == Function::Contains => Output::Bool(is_found),
             Some(true) if function == Function::Delete => Output::Value(1.into()),
+            // The delete found no key. The user may have defined what that means.
             Some(false) if function == Function::Delete => match self.glossary.scoped(function, cell) {
                 Some(meaning) => {
                     return Some((Rank::Result, meaning.outcome(function), Evidence::Word(cell)));
                 }
                 None => return Some(missed_delete(Rank::Result, cell)),
             },
+            // For other operations the flag adds nothing to the remaining cells.
             Some(_) => return None,
         };
         Some((Rank::Result, Outcome::AnsweredWith(output), Evidence::Word(cell)))

@@ -78,7 +78,7 @@ impl Survey {
         if !survey.has_transfers() && chosen != Some(DataType::Bank) {
             survey.accounts = Accounts::default();
         }
-        survey.accounts.settle();
+        survey.accounts.assign_numbers();
         Ok(survey)
     }
 

@@ -79,12 +79,16 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         sheet.records.clear();
         left_out = table.titles(text);
         for (line, cells) in table.records()? {
-            left_out += usize::from(!sheet.add(line, table.named(cells))?);
+            if !sheet.add(line, table.named(cells))? {
+                left_out += 1;
+            }
         }
     } else if let Some(objects) = Source::of(text, &legend) {
         for row in objects.rows() {
             let (line, cells) = row?;
-            left_out += usize::from(!sheet.add(line, cells)?);
+            if !sheet.add(line, cells)? {
+                left_out += 1;
+            }
         }
     }
     for _ in 0..left_out {
@@ -111,7 +115,7 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
     doubts::recognise_status(&mut header, &records, &legend, &glossary);
 
     let mut rows = Row::all(&header, &legend, records)?;
-    let nulls = Nulls::take(&mut rows);
+    let nulls = Nulls::empty_cells(&mut rows);
     // Only the whole table shows which kind of values it has, and which column has the results of reads.
     let values = doubts::values(&rows);
     let found_in = doubts::found_in(&rows);
@@ -162,7 +166,12 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
         let operation = row.operation(outcome, &mut times, &mut clients)?;
         if has_effect && drain::is_drain(row.known_name()) {
             // A drain empties a queue, and is recorded as a series of dequeues.
-            builder.push_drain(row.line, &operation, drain::taken_by(row.line, &operation)?, &mut clients)?;
+            builder.push_drain(
+                row.line,
+                &operation,
+                drain::values_of_operation(row.line, &operation)?,
+                &mut clients,
+            )?;
         } else if has_effect {
             let pushed = builder.push_of(row.line, operation, &clients);
             pushed.map_err(|error| error.dated(&times.written))?;

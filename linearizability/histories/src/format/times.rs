@@ -1,6 +1,6 @@
 //! The times of a table: numbers in any unit, or dates. All times of a file are read as whole numbers of one
 //! unit.
-use super::{date, edn::brief};
+use super::{date, truncate::brief};
 use crate::{HistoryError, hash::FastMap};
 
 /// How the times of a file are written.
@@ -87,6 +87,7 @@ impl Times {
         let bad = |reason: String| HistoryError::Time { line, reason };
         let (kind, time) = match (decimal(text), date::parse(text)) {
             (Some(Decimal { whole, billionths }), _) => {
+                // Scale the number to ticks of the last decimal place that the file uses.
                 let fraction = billionths / 10_u64.pow(DECIMALS - self.decimals);
                 let whole = whole.checked_mul(10_u64.pow(self.decimals));
                 (Kind::Number, whole.and_then(|whole| whole.checked_add(fraction)))
@@ -109,6 +110,7 @@ impl Times {
             }
         };
 
+        // Times of different kinds cannot be compared.
         if kind != self.kind {
             return Err(bad(format!(
                 "`{}` is {}, but line {} has {}; write all times of the file as numbers of one unit, or all as dates \
@@ -127,6 +129,7 @@ impl Times {
             )));
         };
 
+        // Keep the original text of a time that differs from its number of ticks.
         if kind != Kind::Number || self.decimals > 0 {
             self.written.entry(time).or_insert_with(|| text.into());
         }

@@ -11,8 +11,8 @@ use crate::{
     format::{
         answers::{self, NO_VALUE, is_nothing, mixed_types, other_spellings},
         csv::is_null,
-        edn::brief,
         legend::flag,
+        truncate::brief,
     },
     function::{Function, Kind},
     hash::FastSet,
@@ -92,6 +92,8 @@ impl HistoryBuilder {
         self.unwrap_results();
         self.refuse_wrapped_results()?;
 
+        // Skip the passes over all operations unless a text looks like a number or a null, or a spelling is
+        // declared.
         let is_doubtful =
             |text: &str| answers::number(text).is_some() || is_nothing(text) || text == NO_VALUE;
         let has_work = self.history.interner.texts().any(is_doubtful)
@@ -154,6 +156,7 @@ impl HistoryBuilder {
         self.respell_initial();
 
         let asks_for_types = self.legend.loose_types.is_none() && !self.has_texts();
+        // Collect the values that were written to each key, also by operations that failed.
         let History { operations, interner, failed, initial, .. } = &self.history;
         let written = operations.iter().filter_map(|operation| Some((operation.key, operation.class.put()?)));
         let written: FastSet<_> =
@@ -162,6 +165,7 @@ impl HistoryBuilder {
         let mut keys = FastSet::default();
         for &Packed { key, class, line, .. } in operations {
             let line = line as usize;
+            // Keys can be spelled in two ways too. Each is compared once with the keys before it.
             if asks_for_types
                 && let Some(name) = interner.value(key)
                 && keys.insert(key)
@@ -169,6 +173,8 @@ impl HistoryBuilder {
                 refuse_other_spelling(line, &name, interner, |other| keys.contains(&other))?;
             }
 
+            // Get the values that the operation found or expected, and whether they could stand for "no
+            // value".
             let (found, may_be_absent) = match (class.function, class.answer) {
                 (Function::Cas, answer) => (vec![class.arguments[0]], answer == Answer::Bool(true)),
                 (Function::Contains | Function::Remove, _) => (vec![class.arguments[0]], false),
@@ -176,6 +182,7 @@ impl HistoryBuilder {
                 (Function::Read, Answer::Array(node)) => (interner.arrays().symbols(node), false),
                 _ => continue,
             };
+            // A value that was written, or is the initial one, needs no other explanation.
             let unwritten = found.into_iter().filter(|found| !written.contains(&(key, *found)));
             for value in unwritten.filter_map(|found| interner.value(found)) {
                 if initial.as_ref() == Some(&value) {

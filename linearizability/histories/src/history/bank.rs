@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use super::{HistoryBuilder, Start};
 use crate::{
     HistoryError, Op, Operation, Output, Return, Value,
-    format::{accounts::numbered, edn::brief},
+    format::{accounts::numbered, truncate::brief},
     sort,
 };
 
@@ -141,6 +141,7 @@ impl HistoryBuilder {
     /// it.
     pub(super) fn count_accounts(&self) -> Result<usize, HistoryError> {
         let history = &self.history;
+        // The line of the first read, and its number of balances.
         let mut read: Option<(usize, usize)> = None;
         let mut named_in_transfers = 0;
         for number in 0..history.len() {
@@ -161,6 +162,7 @@ impl HistoryBuilder {
             }
         }
 
+        // Without a read, only the transfers show how many accounts there are.
         let Some((other, accounts)) = read else { return Ok(named_in_transfers) };
         if named_in_transfers > accounts {
             let names_last = |op: Op| match op {

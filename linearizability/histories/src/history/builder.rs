@@ -10,11 +10,11 @@ use crate::{
     data_type::DataTypes,
     format::{
         answers,
-        edn::brief,
         keys::{Columns, KeyColumns},
         outcomes::{Ending, Evidence, Glossary},
         recorder::{Clients, name_of},
         times::Times,
+        truncate::brief,
     },
     function::Function,
     hash::FastMap,
@@ -314,6 +314,7 @@ impl HistoryBuilder {
     /// Narrows the possible data types by one operation. Fails if the operation does not fit the chosen type,
     /// or no type is left.
     fn check_type(&mut self, line: usize, op: &Op, output: Option<&Output>) -> Result<(), HistoryError> {
+        // A file may quote its numbers, so the types that fit under that reading are tracked as well.
         let types = op.types(output);
         let numbers = if self.is_from_file { output.and_then(answers::as_numbers) } else { None };
         let types_of_numbers = numbers.map_or(types, |numbers| op.types(Some(&numbers)));
@@ -328,6 +329,7 @@ impl HistoryBuilder {
 
         self.types = self.types.intersection(types);
         self.types_of_numbers = self.types_of_numbers.intersection(types_of_numbers);
+        // If no type fits the texts as they are, read them as numbers.
         if self.types.is_empty() {
             self.types = self.types_of_numbers;
         }
@@ -335,6 +337,7 @@ impl HistoryBuilder {
             return Ok(());
         }
 
+        // No type is left. Find an earlier operation that shares no type with this one, for the error.
         let clashes = |number: &usize| {
             let other = self.history.operation(*number);
             let output = other.returned.map(|end| end.output);

@@ -2,7 +2,7 @@
 //! where an [`Operation`] has numbers.
 use crate::{
     History, Op, Operation, Output, Value,
-    format::{edn::shortened, times::Ticks},
+    format::{times::Ticks, truncate::shortened},
     hash::FastMap,
 };
 

@@ -24,7 +24,7 @@ impl Span {
 #[derive(Clone, Debug)]
 pub struct Clock {
     origin: u64,
-    /// A moment of the history, where it begins in stretched time, and how long it is there.
+    /// Each stretched moment: its time in the history, its start in stretched time, and its extra ticks.
     moments: Vec<(u64, u64, u64)>,
 }
 
@@ -52,6 +52,7 @@ impl Clock {
     /// Returns the stretched time of tick `index` within the moment `at`, or of its last tick if it has
     /// fewer.
     pub fn stretched(&self, at: u64, index: u64) -> u64 {
+        // Find the last stretched moment up to `at`. After it, both clocks advance at the same rate.
         let later = self.moments.partition_point(|&(moment, ..)| moment <= at);
         match later.checked_sub(1).map(|last| self.moments[last]) {
             None => at - self.origin,
@@ -62,6 +63,7 @@ impl Clock {
 
     /// Converts a stretched time back to the history's time.
     pub(crate) fn original(&self, stretched: u64) -> u64 {
+        // All ticks within a stretched moment map back to that moment.
         let later = self.moments.partition_point(|&(_, start, _)| start <= stretched);
         match later.checked_sub(1).map(|last| self.moments[last]) {
             None => self.origin + stretched,

@@ -4,7 +4,7 @@ use std::{iter, ops::Range, sync::Arc};
 use super::{Answer, HistoryBuilder, Packed};
 use crate::{
     HistoryError, Value,
-    format::{answers::number, edn::brief, legend::flag},
+    format::{answers::number, legend::flag, truncate::brief},
     function::Function,
     hash::FastSet,
     symbol::Symbol,

@@ -9,8 +9,8 @@ use crate::{
     HistoryError, Output, Value,
     format::{
         answers::{is_nothing, other_spellings},
-        edn::brief,
         fields::{is_acknowledgement, is_zero},
+        truncate::brief,
     },
     function::Function,
     hash::FastSet,
@@ -46,6 +46,8 @@ impl HistoryBuilder {
             Output::Value(value) => value,
             other => other.to_string().into(),
         };
+        // A write's response may be an acknowledgement or a value, which is decided later. Other updates may
+        // only acknowledge.
         if matches!(function, Function::Write | Function::Put) {
             Ok(Some(Output::Value(reported)))
         } else if !function.is_read() && is_acknowledgement(&reported.characters()) {

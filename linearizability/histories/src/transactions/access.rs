@@ -30,7 +30,7 @@ pub(super) enum Store {
 /// Whether the operations so far are about lists or registers, and the first line that shows it.
 #[derive(Default)]
 pub(super) struct Stores {
-    known: Option<(Store, usize)>,
+    first_seen: Option<(Store, usize)>,
 }
 
 impl Access {
@@ -55,7 +55,7 @@ impl Access {
 impl Stores {
     /// Returns the type of the keys: lists, unless an operation was one that only registers have.
     pub(super) fn store(&self) -> Store {
-        self.known.map_or(Store::Lists, |(store, _)| store)
+        self.first_seen.map_or(Store::Lists, |(store, _)| store)
     }
 
     /// Returns the same operations as a history keeps them: a register is a list of one value, which each
@@ -66,7 +66,7 @@ impl Stores {
         accesses: Vec<Access>,
     ) -> Result<Vec<Operation>, TransactionError> {
         for store in accesses.iter().filter_map(Access::store) {
-            let (known, other) = *self.known.get_or_insert((store, line));
+            let (known, other) = *self.first_seen.get_or_insert((store, line));
             if known != store {
                 return Err(TransactionError::ListsAndRegisters { line, other });
             }

@@ -18,11 +18,12 @@ use super::{
 use crate::{
     Value,
     format::{
-        edn::{Edn, brief},
+        edn::Edn,
         events::{Event, Events, Kind},
         fields::Unread,
         keys::{Columns, KeyColumns},
         recorder::{Clients, Clock},
+        truncate::brief,
     },
     hash::FastMap,
 };
@@ -113,10 +114,12 @@ fn accesses(event: &Event) -> Result<Option<Vec<Access>>, TransactionError> {
 
     match (&event.value, event.function.as_deref()) {
         (Edn::Nil, _) => Ok(None),
+        // A vector of valid operations was handled above, so this one is empty or malformed.
         (Edn::Vector(forms), _) => match forms.first() {
             None => Ok(Some(Vec::new())),
             Some(form) => Err(no_access(form)),
         },
+        // A read or write of several registers is a map from keys to values.
         (Edn::Map(entries), Some("read" | "write")) => {
             let is_write = event.function.as_deref() == Some("write");
             let access = |(key, value): &(Edn, Edn)| {
@@ -275,6 +278,8 @@ impl Recorder {
         };
 
         let (transaction, called) = &mut self.transactions[index];
+        // The completion repeats the operations with the results of the reads, and replaces those of the
+        // call.
         if let Some(operations) = operations {
             if !transaction.operations.is_empty() && !is_same(&transaction.operations, &operations) {
                 let process = brief(&event.process);
@@ -294,6 +299,7 @@ impl Recorder {
             Kind::Fail => Status::Aborted,
             Kind::Invoke | Kind::Info => Status::Unknown,
         };
+        // The transaction may still take effect, so the process continues as a new client.
         if kind == Kind::Info {
             self.clients.replace(&event.process);
         }

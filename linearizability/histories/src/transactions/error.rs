@@ -2,7 +2,7 @@
 use thiserror::Error;
 
 use super::Name;
-use crate::{HistoryError, Value, error::WITHOUT_NUMBER, format::edn::brief};
+use crate::{HistoryError, Value, error::WITHOUT_NUMBER, format::truncate::brief};
 
 /// An error in a malformed history of transactions.
 ///

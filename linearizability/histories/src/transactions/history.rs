@@ -3,9 +3,9 @@ use super::{Held, Name, Operation, Status, Transaction, TransactionError, access
 use crate::{
     Value,
     format::{
-        edn::brief,
         keys::{Columns, KeyColumns},
         recorder::name_of,
+        truncate::brief,
     },
     hash::FastMap,
 };

@@ -25,9 +25,9 @@ use super::{
 use crate::{
     Output, Value,
     format::{
-        edn::brief,
         json::{Json, Natural, Who, array, complaint, first_object, records},
         recorder::Clients,
+        truncate::brief,
     },
 };
 
@@ -144,6 +144,7 @@ impl<'de> Visitor<'de> for MicroVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<MicroOperation, A::Error> {
+        // The array is `[function, key, value]`. For a read, the value is what it found.
         let missing = |length| A::Error::invalid_length(length, &self);
         let function: Cow<'_, str> = parts.next_element()?.ok_or_else(|| missing(0))?;
         if !["append", "w", "r"].contains(&&*function) {
@@ -172,6 +173,7 @@ impl<'de> Visitor<'de> for MicroVisitor {
             if function == "w" { Access::Write { key, value } } else { Access::Append { key, value } }
         };
 
+        // A fourth element is an error.
         match parts.next_element::<IgnoredAny>()? {
             None => Ok(MicroOperation(access)),
             Some(_) => Err(missing(4)),
@@ -211,6 +213,7 @@ fn write_line(sink: &mut impl Write, transaction: &Transaction, is_list: bool) -
                 write!(sink, "{comma}[\"{function}\",{key},{value}]")?;
             }
             Operation::Read { key, list: None } => write!(sink, "{comma}[\"r\",{key},null]")?,
+            // A history stores a register as a list, whose last element is the value.
             Operation::Read { key, list: Some(found) } if !is_list => match found.last() {
                 Some(value) => write!(sink, "{comma}[\"r\",{key},{value}]")?,
                 None => write!(sink, "{comma}[\"r\",{key},null]")?,

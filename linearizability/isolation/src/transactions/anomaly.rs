@@ -13,7 +13,7 @@ pub enum Order {
     Data,
     /// Each client's transactions come in the order in which it called them.
     Session,
-    /// A transaction comes after all that had returned before its call; sessions are kept, too.
+    /// A transaction follows every transaction that returned before its call. Session order holds too.
     RealTime,
 }
 

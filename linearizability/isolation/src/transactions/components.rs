@@ -31,6 +31,7 @@ impl Components {
     /// `rw`.
     pub(super) fn joins(&self, from: (u32, bool), to: (u32, bool)) -> bool {
         let [from, to] = [from, to].map(|(node, after_rw)| {
+            // With a stride of 1, `% stride` discards `after_rw`, since each node has one state.
             self.of[(node * self.stride + u32::from(after_rw) % self.stride) as usize]
         });
         from != 0 && from == to
@@ -149,6 +150,7 @@ impl Tarjan<'_> {
             self.low[member as usize] = UNSEEN;
         }
 
+        // Junctions and the two states of one transaction make no cycle: it takes two different transactions.
         let transactions =
             || states.iter().map(|member| member / self.stride).filter(|&node| !self.graph.is_junction(node));
         let Some(first) = transactions().next() else { return };

@@ -22,12 +22,20 @@ const MAX_WORK: u64 = 5_000_000;
 
 const CLASSES: [Class; 5] = [Class::G0, Class::G1c, Class::GSingle, Class::GNonadjacent, Class::G2];
 
-/// The shortest cycle so far of each kind, and whether all were searched for it.
+/// The shortest cycle so far of each kind.
 #[derive(Default)]
 struct Best {
-    cycles: Vec<(AnomalyKind, Walk, bool)>,
+    cycles: Vec<Cycle>,
     /// The least order with a cycle that snapshot isolation proscribes.
     sparse_from: Option<Order>,
+}
+
+/// The shortest cycle of one kind that has been found so far.
+struct Cycle {
+    kind: AnomalyKind,
+    walk: Walk,
+    /// False if the search was cut short, so that a shorter cycle may exist.
+    is_shortest: bool,
 }
 
 /// Returns a shortest cycle of each kind that occurs. A kind is reported with an order only if it does not
@@ -41,10 +49,10 @@ pub(super) fn cycles(versions: &Versions<'_>, graph: &Graph) -> Vec<Anomaly> {
         }
     }
 
-    sort::by_key(&mut best.cycles, |(kind, ..)| *kind);
+    sort::by_key(&mut best.cycles, |cycle| cycle.kind);
     best.cycles
         .into_iter()
-        .map(|(kind, walk, is_shortest)| Anomaly::cycle(kind, edges(versions, walk), is_shortest))
+        .map(|Cycle { kind, walk, is_shortest }| Anomaly::cycle(kind, edges(versions, walk), is_shortest))
         .collect()
 }
 
@@ -90,7 +98,7 @@ fn find(graph: &Graph, order: Order, search: &mut Search<'_>, best: &mut Best) {
     area.search_class(Class::Any, 1, search, best);
 
     for class in CLASSES {
-        if best.cycles.iter().any(|&(kind, ..)| is_of(class, kind) && kind.order() < Some(order)) {
+        if best.cycles.iter().any(|&Cycle { kind, .. }| is_of(class, kind) && kind.order() < Some(order)) {
             continue;
         }
         let (within, starts) = match class {
@@ -142,7 +150,7 @@ impl SearchArea<'_> {
         }
 
         if !is_exhaustive {
-            for (kind, _, is_shortest) in &mut best.cycles {
+            for Cycle { kind, is_shortest, .. } in &mut best.cycles {
                 if is_of(class, *kind) {
                     *is_shortest = false;
                 }
@@ -161,7 +169,7 @@ impl SearchArea<'_> {
 impl Best {
     fn add(&mut self, walk: Walk) {
         let kind = kind_of(&walk);
-        let is_same_under_weaker_order = |&(other, ..): &(AnomalyKind, Walk, bool)| {
+        let is_same_under_weaker_order = |&Cycle { kind: other, .. }: &Cycle| {
             discriminant(&other) == discriminant(&kind) && other.order() < kind.order()
         };
         // The search can miss a G-nonadjacent cycle. If a weaker order has sparse cycles, it may have one
@@ -172,10 +180,10 @@ impl Best {
             return;
         }
 
-        match self.cycles.iter_mut().find(|(other, ..)| *other == kind) {
-            Some((_, shortest, _)) if shortest.len() <= walk.len() => {}
-            Some((_, shortest, _)) => *shortest = walk,
-            None => self.cycles.push((kind, walk, true)),
+        match self.cycles.iter_mut().find(|cycle| cycle.kind == kind) {
+            Some(best) if best.walk.len() <= walk.len() => {}
+            Some(best) => best.walk = walk,
+            None => self.cycles.push(Cycle { kind, walk, is_shortest: true }),
         }
     }
 }
@@ -194,6 +202,7 @@ fn is_of(class: Class, kind: AnomalyKind) -> bool {
 /// Classifies a cycle.
 pub(super) fn kind_of(walk: &Walk) -> AnomalyKind {
     let has = |kind| walk.iter().any(|&(_, other)| other == kind);
+    // The cycle belongs to the strongest order whose edges it uses.
     let order = if has(Kinds::REAL_TIME) {
         Order::RealTime
     } else if has(Kinds::SESSION) {
@@ -202,6 +211,7 @@ pub(super) fn kind_of(walk: &Walk) -> AnomalyKind {
         Order::Data
     };
 
+    // Adya's classes differ in the number of anti-dependencies (`rw`), and in whether two are adjacent.
     match walk.iter().filter(|(_, kind)| *kind == Kinds::RW).count() {
         0 if has(Kinds::WR) => AnomalyKind::G1c(order),
         0 => AnomalyKind::G0(order),

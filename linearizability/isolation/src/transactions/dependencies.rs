@@ -130,6 +130,7 @@ impl Versions<'_> {
             return None;
         }
 
+        // Chain the writers of the appends that were read, in the order of the list.
         let mut last = None;
         for &writer in list.writers.iter().filter(|&&writer| self.is_live[writer as usize]) {
             if let Some(last) = last.filter(|&last| last != writer) {
@@ -138,6 +139,7 @@ impl Versions<'_> {
             last = Some(writer);
         }
 
+        // Unread appends follow that chain, in an unknown order among themselves.
         if let Some(last) = last {
             for &later in list.unread.iter().filter(|&&later| later != last) {
                 graph.arc(last, later, Kinds::WW);
@@ -147,6 +149,8 @@ impl Versions<'_> {
             return None;
         }
 
+        // A reader of the whole list precedes all unread appends. With a junction, that takes one arc per
+        // reader.
         let end = graph.junction();
         for &later in &list.unread {
             graph.arc(end, later, Kinds::FREE);
@@ -173,6 +177,8 @@ impl Versions<'_> {
             }
         }
 
+        // The reader missed the next append, which is an anti-dependency. If it saw the whole known order, it
+        // missed the unread appends. Its own appends do not count.
         let later = list.writers[length..].iter().find(|&&writer| self.is_live[writer as usize]);
         match (later, end) {
             (Some(&next), _) if next != reader => graph.arc(reader, next, Kinds::RW),

@@ -74,6 +74,7 @@ impl RegisterAnalysis {
     /// real-time order.
     fn by_search(&mut self, history: &TransactionHistory, strict: search::Found, options: &Options) {
         let any_order = search::in_any_order(history, options);
+        // A search that proves that there is no order is reported only if no anomaly rules out the model yet.
         for (order, found) in [(Order::Data, &any_order), (Order::RealTime, &strict)] {
             if let search::Found::None(transactions) = found
                 && self.against(Model { level: Level::Serializable, order }).is_none()
@@ -84,6 +85,8 @@ impl RegisterAnalysis {
             }
         }
 
+        // A serial order in real time satisfies every model. An arbitrary one satisfies those that need
+        // neither sessions nor real time. Without such a witness, nothing is proved.
         for model in Model::all() {
             let has_order = |found: &search::Found| *found == search::Found::Order;
             let verdict = self.against(model).unwrap_or_else(|| {

@@ -11,13 +11,13 @@ use crate::hash::FastSet;
 pub(super) enum Class {
     /// Only `ww`.
     G0,
-    /// `ww` and `wr`, the first a `wr`.
+    /// `ww` and `wr` edges, starting with a `wr`.
     G1c,
-    /// The first an `rw`, no other.
+    /// Exactly one `rw` edge, which comes first.
     GSingle,
-    /// The first an `rw`, and at least one more, never two in a row.
+    /// Two or more `rw` edges, of which one comes first and no two are adjacent.
     GNonadjacent,
-    /// The first and the last an `rw`: two in a row.
+    /// The first and the last edge are `rw`, so the cycle has two adjacent ones.
     G2,
     /// Any cycle.
     Any,

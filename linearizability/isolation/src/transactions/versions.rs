@@ -136,6 +136,7 @@ impl<'h> Versions<'h> {
             }
         }
 
+        // The longest read of a list is its best known order.
         let mut longer = FastSet::default();
         for &(reader, index, found) in &reads {
             let list = &mut self.lists[index as usize];
@@ -151,6 +152,7 @@ impl<'h> Versions<'h> {
             let list = &self.lists[index as usize];
             list.writers_of(list.order, &mut writers);
         }
+        // A read that contradicts the order may show writers that the order lacks.
         for &(_, index, found) in &reads {
             let list = &self.lists[index as usize];
             if !list.order.starts_with(found) {

@@ -11,11 +11,12 @@ use crate::{
     HistoryBuilder, HistoryError, Op, Output, Value,
     format::{
         columns::{Column, letters},
-        edn::{Edn, brief},
+        edn::Edn,
         fields::{is_acknowledgement, is_blank, is_error, is_lack, is_not_found},
         http::Outcome,
         jepsen::member,
         outcomes::{Ending, Evidence, Glossary, is_bare_failure, is_indefinite, question},
+        truncate::brief,
     },
     function::{Arguments, Function},
     hash::FastSet,
@@ -87,7 +88,7 @@ impl Conventions {
 
         // Find the word that says how the operation ended.
         let mut output = Members { form: &call.output, read: Vec::new(), ..input };
-        let error = output.take(ERROR).or_else(|| output.take(STATUS));
+        let error = output.read_member(ERROR).or_else(|| output.read_member(STATUS));
         let is_status = |value: &&Edn| {
             op.function().is_silent() && builder.glossary.scoped(op.function(), &value.text()).is_some()
         };
@@ -140,7 +141,7 @@ impl Conventions {
                 let (op, answer) = output.lab_response(op, if is_lab_error { &word } else { "OK" })?;
                 (op, answer.map_or(Outcome::Unknown, Outcome::AnsweredWith))
             }
-            Outcome::Answered if output.take(&["Unknown", "unknown"]) == Some(&Edn::Bool(true)) => {
+            Outcome::Answered if output.read_member(&["Unknown", "unknown"]) == Some(&Edn::Bool(true)) => {
                 evidence = Evidence::Word("Unknown");
                 (op, Outcome::Unknown)
             }
@@ -185,7 +186,8 @@ impl<'a> Members<'a> {
         member.filter(|member| **member != Edn::Nil)
     }
 
-    fn take(&mut self, names: &[&str]) -> Option<&'a Edn> {
+    /// Looks up a member by any of these names, and marks it as read.
+    fn read_member(&mut self, names: &[&str]) -> Option<&'a Edn> {
         self.mark(first_member(self.form, names))
     }
 
@@ -228,7 +230,7 @@ impl<'a> Members<'a> {
         let input = self.form;
         let bad = |reason| HistoryError::Log { line, reason };
 
-        let word = match self.take(NAME) {
+        let word = match self.read_member(NAME) {
             Some(Edn::Scalar(Value::Number(0))) | None if is_mit_lab => Some("get"),
             Some(Edn::Scalar(Value::Number(1))) if is_mit_lab => Some("put"),
             Some(Edn::Scalar(Value::Number(number))) => {
@@ -287,9 +289,9 @@ impl<'a> Members<'a> {
         is_absent: bool,
     ) -> Result<Output, HistoryError> {
         let function = self.function;
-        let [mut ok, found] = [OK, FOUND].map(|names| self.take(names));
+        let [mut ok, found] = [OK, FOUND].map(|names| self.read_member(names));
         let value = match self.form {
-            Edn::Map(_) => self.take(VALUE).or_else(|| ok.take_if(|ok| !matches!(ok, Edn::Bool(_)))),
+            Edn::Map(_) => self.read_member(VALUE).or_else(|| ok.take_if(|ok| !matches!(ok, Edn::Bool(_)))),
             other => Some(other),
         };
         if let Some(other) = [ok, found].into_iter().flatten().find(|flag| !matches!(flag, Edn::Bool(_))) {
@@ -344,7 +346,7 @@ impl<'a> Members<'a> {
             |value: &&Edn| function.is_silent() && builder.glossary.scoped(function, &value.text()).is_some();
         let value = value.filter(|value| !is_absent && denied.is_none() && !is_status(value));
         if function == Function::GetVersioned {
-            let version = self.take(VERSION).filter(|version| !is_blank(&version.text()));
+            let version = self.read_member(VERSION).filter(|version| !is_blank(&version.text()));
             let found = [value, version].into_iter().map(|member| member?.value()).collect::<Option<_>>();
             return Ok(found.map_or(Output::Null, Output::Array));
         }
@@ -387,7 +389,7 @@ impl<'a> Members<'a> {
             },
             Op::Get | Op::Read if word == "ErrNoKey" => return Ok((Op::GetVersioned, Some(Output::Null))),
             Op::Get | Op::Read if word == "OK" => {
-                let value = self.take(VALUE).and_then(Edn::value).unwrap_or_else(|| "".into());
+                let value = self.read_member(VALUE).and_then(Edn::value).unwrap_or_else(|| "".into());
                 let version = self.mark(version).and_then(Edn::value);
                 return Ok(match version {
                     None | Some(Value::Number(0)) if value == "".into() => {

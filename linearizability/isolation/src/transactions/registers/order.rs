@@ -121,11 +121,14 @@ struct Precedence<'a> {
 }
 
 impl<'a> Precedence<'a> {
+    /// Builds the graph of the edges that the model requires under every order of the writes.
     fn new(registers: &'a Registers<'a>, model: Model) -> Self {
         let transactions = registers.history.len() as u32;
+        // Under snapshot isolation, each transaction has a second node.
         let nodes = if model.level == Level::SnapshotIsolation { 2 * transactions } else { transactions };
         let mut graph = Precedence { registers, model, transactions, arcs: vec![Vec::new(); nodes as usize] };
 
+        // Above read uncommitted, a reader comes after the writer of what it read.
         if model.level > Level::ReadUncommitted {
             for (key, register) in (0..).zip(&registers.keys) {
                 for version in &register.versions {

@@ -118,12 +118,15 @@ impl<'h> Registers<'h> {
 
                 let Operation::Append { value, .. } = operation else { continue };
                 let writes = &mut self.keys[index as usize].writes;
+                // If this transaction has written the register before, that earlier value is an intermediate
+                // one.
                 if let Some((_, before)) =
                     latest.insert(index, (number, value)).filter(|(by, _)| *by == number)
                 {
                     writes.get_mut(before).expect("it was written").is_last = false;
                 }
                 let other = writes.insert(value, Write { transaction: number, is_last: true });
+                // A value that is written twice, or is also the initial one, does not identify its writer.
                 self.is_ambiguous |= other.is_some() || self.history.initial() == Some(value);
             }
         }
@@ -140,6 +143,7 @@ impl<'h> Registers<'h> {
             for operation in self.operations(reader) {
                 let Operation::Read { key, list: Some(found) } = operation else { continue };
                 let writes = &self.keys[numbers[key] as usize].writes;
+                // A writer that was read must have committed, so its own reads are followed too, once.
                 if let Some(write) = found.last().and_then(|value| writes.get(value))
                     && self.history.transactions()[write.transaction as usize].status == Status::Unknown
                     && !std::mem::replace(&mut self.is_live[write.transaction as usize], true)

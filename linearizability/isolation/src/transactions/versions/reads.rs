@@ -64,6 +64,7 @@ impl<'h> Versions<'h> {
     /// Returns the first anomaly of each kind; lists whose reads contradict each other are marked as broken.
     pub(crate) fn anomalies_of_reads(&mut self) -> Vec<Anomaly> {
         let marks: Vec<Marks> = self.lists.iter().map(|list| self.marks(list)).collect();
+        // A list has no valid order if it has one transaction's appends in reverse.
         for (list, marks) in self.lists.iter_mut().zip(&marks) {
             list.is_broken |= marks.reversed < list.order.len();
         }
@@ -75,6 +76,8 @@ impl<'h> Versions<'h> {
             for (number, operation) in self.operations(reader) {
                 let list = &self.lists[number as usize];
                 let own = &mut own[number as usize];
+                // `own` tracks one transaction's accesses to the list, so it is reset for the next
+                // transaction.
                 if own.transaction != Some(reader) {
                     *own = Own { transaction: Some(reader), ..Own::default() };
                 }
@@ -85,6 +88,8 @@ impl<'h> Versions<'h> {
                         self.check_future(list, reader, value, own, &mut found);
                     }
                     Operation::Read { list: Some(read), .. } => {
+                        // In the usual case the read is a prefix of the order, whose faults are marked
+                        // already. Any other read is checked element by element.
                         if list.order.starts_with(read) && read.len() <= list.writers.len() {
                             self.check_prefix(list, reader, read, marks[number as usize], &mut found);
                         } else {
@@ -95,6 +100,7 @@ impl<'h> Versions<'h> {
                         own.record_read(list, read);
                     }
                     Operation::Read { list: None, .. } => {
+                        // The result is unknown, so later reads cannot be compared with what came before it.
                         own.read = None;
                         own.appended.clear();
                     }
@@ -171,6 +177,7 @@ impl<'h> Versions<'h> {
         }
 
         self.check_intermediate(list, reader, read, found);
+        // If each element is genuine and unique, the read can only differ in their order or selection.
         if !is_explained {
             found.add(AnomalyKind::IncompatibleOrder, &[reader, list.reader], || {
                 describe_divergence(list, reader, read)
@@ -190,6 +197,7 @@ impl<'h> Versions<'h> {
         let Some(value) = read.last() else { return };
         let Some(append) = list.append_of(value) else { return };
         let writer = append.transaction;
+        // A transaction may read its own intermediate state, and an aborted writer is reported separately.
         if append.is_last || writer == reader || self.is_aborted(writer) {
             return;
         }
