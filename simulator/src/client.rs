@@ -269,7 +269,9 @@ impl Engine<'_> {
         match &client.open {
             None if is_scripted && self.phase != Phase::Safety => {}
             None => {
-                self.clients.scripted_left -= usize::from(is_scripted);
+                if is_scripted {
+                    self.clients.scripted_left -= 1;
+                }
                 self.begin_call_if_allowed(slot);
             }
             Some(open) if self.now >= open.give_up_at => self.time_out(slot),

@@ -68,7 +68,7 @@ impl<N: Node, S: Sometimes<N> + ?Sized> Sometimes<N> for Box<S> {
 #[serde(transparent)]
 pub struct Tally {
     counts: BTreeMap<String, u64>,
-    /// The verdicts on a run's properties, for released functions whose results have no other room for them.
+    /// The verdicts on a run's properties, for released functions whose result types have no field for them.
     #[serde(skip)]
     pub(crate) compat: StoredVerdicts,
 }

@@ -38,13 +38,6 @@ use crate::{Config, Delay, Fault, Outcome, Simulation, Workload};
 
 mod minimise;
 pub use minimise::{Minimised, TrialResult, minimise};
-#[doc(hidden)]
-#[deprecated(note = "renamed to `TrialResult`")]
-pub type Verdict = TrialResult;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `record_deviations`")]
-pub use self::record_deviations as note;
 
 mod display;
 mod log;
@@ -258,3 +251,11 @@ impl Deviation {
         }
     }
 }
+
+// These former names stay for code that was written against earlier releases.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `TrialResult`")]
+pub type Verdict = TrialResult;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `record_deviations`")]
+pub use self::record_deviations as note;

@@ -33,6 +33,7 @@ impl Engine<'_> {
             }
         }
 
+        // A replay also injects the faults that its deviations list, at their recorded times.
         let Some(log) = &self.deviation_log else { return };
         let recorded_faults = log.strikes();
         for (fault, number) in recorded_faults.iter().zip(0..) {

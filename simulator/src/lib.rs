@@ -95,10 +95,6 @@ pub use config::{
 #[doc(hidden)]
 pub use config::{ExtraSettings, MixedSettings};
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Override`")]
-pub type Turned = Override;
-
 mod group;
 pub use group::Group;
 
@@ -112,17 +108,11 @@ mod typed;
 mod engine;
 pub use engine::STANDSTILL;
 mod repeat;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ReuseResponse`")]
-pub use self::ReuseResponse as Repeat;
 pub use repeat::{ReuseResponse, repeating};
 mod steps;
 
 mod alarm;
 mod assertion;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `catch_node_panic`")]
-pub use self::catch_node_panic as inside_node;
 #[doc(hidden)]
 pub use assertion::catch_node_panic;
 mod client;
@@ -177,9 +167,6 @@ pub use outcome::{Counts, Liveness, Outcome};
 pub use synod_protocol::ClientCall;
 
 pub mod deviations;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `deviations`")]
-pub use self::deviations as keyed;
 
 pub mod untimed;
 pub mod shrinking;
@@ -195,9 +182,6 @@ pub use journal::{Divergence, Entry, Journal};
 /// A type-erased observer. The generic part of a simulation is compiled for each observer type, so this one
 /// saves build time. The owner of the cell can inspect the observer at any time.
 pub type DynObserver<'a, N> = &'a std::cell::RefCell<dyn synod_protocol::Observer<N> + 'a>;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `DynObserver`")]
-pub type Eyes<'a, N> = DynObserver<'a, N>;
 
 mod compat;
 pub use compat::{panic_place, panic_step};
@@ -217,3 +201,20 @@ pub use draw::{Draws, Site, mix};
 
 mod queue;
 pub use queue::QueueKind;
+
+// These former names stay for code that was written against earlier releases.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Override`")]
+pub type Turned = Override;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ReuseResponse`")]
+pub use self::ReuseResponse as Repeat;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `catch_node_panic`")]
+pub use self::catch_node_panic as inside_node;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `deviations`")]
+pub use self::deviations as keyed;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `DynObserver`")]
+pub type Eyes<'a, N> = DynObserver<'a, N>;

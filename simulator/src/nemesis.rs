@@ -157,7 +157,9 @@ impl Nemesis {
         };
 
         state.draws = Some(draws);
-        self.waiting_rules += usize::from(at.is_none());
+        if at.is_none() {
+            self.waiting_rules += 1;
+        }
         at
     }
 
@@ -166,7 +168,9 @@ impl Nemesis {
         let state = self.state_of(source);
         let waited = state.waits_from.take().is_some();
         let draws = state.draws.take();
-        self.waiting_rules -= usize::from(waited);
+        if waited {
+            self.waiting_rules -= 1;
+        }
         draws
     }
 

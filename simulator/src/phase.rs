@@ -151,6 +151,7 @@ impl Engine<'_> {
 
         let unfinished = |id: &NodeId| Some((*id, self.cluster.unfinished_work(*id)?));
         if let Some((node, unfinished_work)) = healed.iter().find_map(unfinished) {
+            // The node has time left, so look again later.
             if self.now < *until {
                 self.queue.push(self.now.after(CHECK_INTERVAL), Event::CheckSettled);
                 return;
@@ -163,6 +164,7 @@ impl Engine<'_> {
             };
             self.phase = Phase::Over;
         } else if self.cluster.must_converge() {
+            // The healed nodes are done. Convergence concerns all nodes, so the others are healed now.
             let healed = std::mem::take(healed);
             self.heal_the_others(&healed);
         } else {

@@ -31,7 +31,9 @@ impl Engine<'_> {
                 return false;
             }
         };
-        self.counts.torn_records += u64::from(read.was_torn);
+        if read.was_torn {
+            self.counts.torn_records += 1;
+        }
 
         // An intact disk that does not decode to the written records is a bug, and fails the run.
         match read.records {

@@ -90,6 +90,7 @@ impl Engine<'_> {
             return None;
         }
 
+        // The first node that is seen to lead alone must remain the only leader.
         let leaders = self.cluster.preferred_targets();
         if let [only] = leaders[..] {
             requirements.leader.get_or_insert(only);

@@ -136,13 +136,6 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `must_restart`")]
-    #[must_use]
-    pub fn comes_back(self, must_restart: fn(NodeId) -> bool) -> Self {
-        self.must_restart(must_restart)
-    }
-
     /// Sets the groups that the nodes form under their settings, if each group needs some of its own members
     /// to serve.
     #[must_use]
@@ -190,13 +183,6 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     pub fn pending_work(mut self, pending_work: fn(&N) -> Option<String>) -> Self {
         self.state.cluster.hooks.unfinished_work = pending_work;
         self
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `pending_work`")]
-    #[must_use]
-    pub fn unsettled(self, pending_work: fn(&N) -> Option<String>) -> Self {
-        self.pending_work(pending_work)
     }
 
     /// Sets a final check of all nodes, such as that replicas are equal. When the healed nodes have finished
@@ -328,5 +314,19 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             end: now,
         };
         FinishedRun { outcome, failure, requirements }
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `must_restart`")]
+    #[must_use]
+    pub fn comes_back(self, must_restart: fn(NodeId) -> bool) -> Self {
+        self.must_restart(must_restart)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `pending_work`")]
+    #[must_use]
+    pub fn unsettled(self, pending_work: fn(&N) -> Option<String>) -> Self {
+        self.pending_work(pending_work)
     }
 }

@@ -100,7 +100,9 @@ impl<'a> Engine<'a> {
 
         let server = &mut self.servers[node_index(id)];
         server.begin_incarnation(&self.config, id);
-        self.counts.restarts += u64::from(server.incarnation > 1);
+        if server.incarnation > 1 {
+            self.counts.restarts += 1;
+        }
         // A run that is being shrunk records the clock's drift and offset, or replaces them in a replay.
         self.apply_logged_clock(id);
         self.apply_clock_faults(id);

@@ -135,7 +135,8 @@ impl ByteStore {
             // It overwrites any other sector of the log, or the free one behind it.
             let others = end.max(self.device.sectors()) - HEADER_BYTES / SECTOR;
             let victim = HEADER_BYTES / SECTOR + draws.below(others as u64) as usize;
-            let victim = victim + usize::from(victim >= intended_sector);
+            // Skip the intended sector, so that each other one is equally likely.
+            let victim = if victim >= intended_sector { victim + 1 } else { victim };
             self.device.write_misdirected(self.end, &self.cache[..length], intended_sector, victim);
         } else {
             self.device.write(self.end, &self.cache[..length]);
@@ -215,12 +216,12 @@ impl ByteStore {
 
         let mut records = Vec::new();
         let mut is_undecodable = false;
-        let mut take = |payload: &[u8]| {
+        let mut decode = |payload: &[u8]| {
             codec::read_compact(payload)
                 .map(|record| records.push(record))
                 .inspect_err(|_| is_undecodable = true)
         };
-        let scanned = segment::recover(&mut self.device, from, verify_checksums, &mut take);
+        let scanned = segment::recover(&mut self.device, from, verify_checksums, &mut decode);
         let segment::Scanned { end, was_torn } = match scanned {
             Ok(scanned) => scanned,
             Err(damage) if verify_checksums && is_undecodable => {

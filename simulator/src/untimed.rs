@@ -80,9 +80,6 @@ pub use liveness_phase::{LivenessCheck, run_fault_free};
 // These modules shrink a failing list of actions.
 mod judge;
 pub use judge::{Counterexample, Judge, is_same, play};
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Counterexample`")]
-pub type Tale<N> = Counterexample<N>;
 
 mod minimise;
 pub use minimise::{Minimised, minimise};
@@ -99,6 +96,13 @@ mod simplify;
 mod by_age;
 pub use by_age::named_by_age;
 
+// These former names stay for code that was written against earlier releases.
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Counterexample`")]
+pub type Tale<N> = Counterexample<N>;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ActionExtractor`")]
+pub use self::ActionExtractor as Extract;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `LivenessCheck`")]
 pub use self::LivenessCheck as Expected;
@@ -123,7 +127,3 @@ pub use self::random_walk_repeating as in_repeating_moves;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `run_fault_free`")]
 pub use self::run_fault_free as in_fair_weather;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ActionExtractor`")]
-pub use self::ActionExtractor as Extract;

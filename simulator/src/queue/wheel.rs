@@ -150,20 +150,24 @@ impl Keys {
         let index = (key & INDEX_MASK) as u32;
 
         if (1..=SLOTS).contains(&tick.wrapping_sub(self.current_tick)) {
+            // The event is at most one rotation ahead, so it goes into the list of its tick.
             let slot = (tick % SLOTS) as usize;
             let next = mem::replace(&mut self.tick_lists[slot], index);
             self.link(index, key, next);
             self.occupied_ticks[slot / 64] |= 1 << (slot % 64);
         } else if tick <= self.current_tick {
+            // Its tick has begun. `due` is sorted in descending order, so that the earliest key is last.
             let index = self.due.partition_point(|other| *other > key);
             self.due.insert(index, key);
         } else if tick / SLOTS - self.current_tick / SLOTS < SLOTS {
+            // It is within reach of the coarse wheel, which has one list for each rotation.
             let slot = (tick / SLOTS % SLOTS) as usize;
             let next = mem::replace(&mut self.rotation_lists[slot], index);
             self.link(index, key, next);
             self.occupied_rotations[slot / 64] |= 1 << (slot % 64);
             self.next_rotation_start = self.next_rotation_start.min(tick / SLOTS * SLOTS);
         } else {
+            // It is beyond both wheels, and waits in the heap.
             self.links[index as usize] = Link { key, next: NONE, previous: NONE };
             self.overflow.push(Reverse(key));
             self.overflow_tick = self.overflow_tick.min(tick);
@@ -224,6 +228,7 @@ impl Keys {
         let slot = (tick % SLOTS) as usize;
         let rotation = (tick / SLOTS % SLOTS) as usize;
 
+        // A key without a predecessor heads the list of its tick or of its rotation, or is in no list.
         if previous != NONE {
             self.links[previous as usize].next = next;
         } else if self.tick_lists[slot] == index {
@@ -236,6 +241,7 @@ impl Keys {
         } else {
             return false;
         }
+        // If `next` is `NONE`, this writes to the unused entry of the slab.
         self.links[next as usize].previous = previous;
         true
     }

@@ -155,6 +155,7 @@ impl Reader<'_> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["every", "at", "when", "pause", "pick"])?;
 
+        // A rule has exactly one trigger: a period, a moment, or a predicate with a pause.
         let every = self.optional(&table, "every", Reader::duration_range)?;
         let at = self.optional(&table, "at", Reader::moment)?;
         let predicate = self.optional(&table, "when", Reader::predicate)?;

@@ -158,7 +158,10 @@ impl Guide {
                 }
                 None if self.searched.states >= self.max_states => self.searched.is_full = true,
                 None => {
-                    self.searched.late_states += u64::from(self.searched.steps >= self.budget / 4 * 3);
+                    let is_last_quarter = self.searched.steps >= self.budget / 4 * 3;
+                    if is_last_quarter {
+                        self.searched.late_states += 1;
+                    }
                     if may_keep {
                         self.state_by_feature.insert(feature, self.states.len());
                         self.states.push(KeptState { walk: walk(), visits: 1 });

@@ -68,6 +68,7 @@ impl<N: Node> Interner<N> {
         let mut timers = Vec::new();
         let mut requests = Vec::<InternedRequest<N>>::new();
         let mut digests = Vec::new();
+        // Timers are numbered in sorted order, so all are collected first.
         for action in actions {
             if let Action::Fire { timer, .. } = action
                 && let Err(index) = timers.binary_search(timer)
@@ -77,6 +78,7 @@ impl<N: Node> Interner<N> {
         }
 
         let number_of_timer = |timer: &N::Timer| timers.binary_search(timer).unwrap_or_default() as u32;
+        // Requests are numbered in order of appearance. The digest saves most full comparisons.
         let mut number_of_request = |request: &N::Request, reused_response: Option<usize>| {
             let digest = digest(request);
             let is_same = |(other, known): (&u64, &InternedRequest<N>)| {

@@ -283,6 +283,7 @@ impl RunGenerator<'_> {
             self.sent = vec![Address { again: true, ..request.clone() }];
             for hop in 0..MAX_HOPS {
                 for address in mem::take(&mut self.sent) {
+                    // Hop 0 is the request itself, which is delivered even if the asker sent it to itself.
                     if hop > 0 && address.to == Place::Node(asker) {
                         self.hold(address, request.kind.clone());
                     } else if is_among(address.to, group) {

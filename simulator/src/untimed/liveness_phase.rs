@@ -246,6 +246,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 break;
             }
             for address in round {
+                // The client does not accept this packet, so it is dropped. If it was a redirect, the client
+                // retries.
                 if !self.act(Action::Deliver(address.clone())) && matches!(address.to, Place::Client(_)) {
                     let retry = self.retry_after_redirect(&address);
                     self.cluster.act(&Action::Drop(address));

@@ -60,11 +60,13 @@ pub(crate) fn remove_chunks(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u3
             let end = (at + size).min(list.len());
             let without = [&list[..at], &list[end..]].concat();
             match trial.fails(&without) {
+                // The list still fails without the piece, and the next piece has moved to `at`.
                 Some(executed) => list = executed,
                 None => at = end,
             }
         }
 
+        // Removing one action can make another removable, so the last size repeats until nothing changes.
         if size > 1 {
             size /= 2;
         } else if list.len() == before {

@@ -66,6 +66,7 @@ fn first_round_of_each_burst<'a>(
     role_of: &dyn Fn(u32) -> ActionRole<'a>,
     call: Option<u32>,
 ) -> Vec<[u32; 2]> {
+    // Group the deliveries by their two ends, regardless of direction.
     let mut deliveries_by_ends: BTreeMap<_, Vec<(u32, &Address)>> = BTreeMap::new();
     for &index in list {
         if let ActionRole::Delivery(address) = role_of(index) {
@@ -78,6 +79,7 @@ fn first_round_of_each_burst<'a>(
     let mut found = Vec::new();
     for deliveries in deliveries_by_ends.values() {
         let mut at = 0;
+        // A burst has at least four deliveries. The two at `at` are the pattern that its rounds must repeat.
         while at + 3 < deliveries.len() {
             let (_, request) = deliveries[at];
             let (_, reply) = deliveries[at + 1];
@@ -89,6 +91,7 @@ fn first_round_of_each_burst<'a>(
                 }
                 burst.push([first_index, second_index]);
             }
+            // Two messages in one direction are no round, and a single round is no burst.
             if request.from == reply.from || burst.len() < 2 {
                 at += 1;
                 continue;

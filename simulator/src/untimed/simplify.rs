@@ -93,6 +93,8 @@ pub(super) fn replace_crashes(shrinker: &mut Shrinker<'_>, nodes: u32, actions: 
 /// Longer lists have too many positions and enabled actions to try.
 const MAX_LENGTH_TO_REPLACE_CRASHES: usize = 100;
 
+/// Tries to replace the crash at `at` and its restart by one other action. Returns whether the list still
+/// fails, and was changed.
 fn replace_crash(
     shrinker: &mut Shrinker<'_>,
     nodes: u32,
@@ -109,6 +111,8 @@ fn replace_crash(
     let mut without_crash = actions.clone();
     without_crash.remove(boot);
     without_crash.remove(at);
+    // Try each enabled action in the place of the crash, and then in that of the boot, which has moved up by
+    // one.
     for index in [at, boot - 1] {
         for replacement in shrinker.runner.enabled_after(nodes, &without_crash[..index]) {
             let mut candidate = without_crash.clone();

@@ -111,7 +111,9 @@ impl Features {
 
     pub(super) fn restarted(&mut self, node: NodeId, has_lost_disk: bool) {
         let history = &mut self.histories[index(node)];
-        history.changes.lost_disks += u32::from(has_lost_disk);
+        if has_lost_disk {
+            history.changes.lost_disks += 1;
+        }
         history.is_booting = true;
     }
 

@@ -132,11 +132,13 @@ impl Walk<'_> {
             return;
         };
 
+        // Any message may be a request, to which held replies can be delivered.
         if self.style.stale_replies > 0.0 {
             self.pending.requests.extend(sent.iter().map(|packet| (node, packet.kind)));
             self.pending.requests.dedup();
         }
 
+        // A node that has just changed its role gets an extra chance to crash.
         let crashes = has_new_role && self.draws.chance(self.style.crash_after_new_role);
         if crashes || self.draws.chance(self.style.crash_after_send) {
             self.pending.crash = Some((node, self.cluster.steps()));
@@ -239,7 +241,9 @@ impl Walk<'_> {
         let replies = kinds.flat_map(|(_, reply)| held.of_kind(*reply));
         let mut replies: Vec<_> = replies.filter(|reply| reply.receiver() == Some(node)).cloned().collect();
 
-        self.pending.stale_replies_left -= u32::from(!replies.is_empty());
+        if !replies.is_empty() {
+            self.pending.stale_replies_left -= 1;
+        }
         self.draws.shuffle(&mut replies);
         for reply in replies.iter().take(MAX_STALE_REPLIES) {
             self.deliver_keeping_copy(reply);
@@ -258,6 +262,7 @@ impl Walk<'_> {
         let mut delayed_to_self = Vec::new();
         self.inject_pending_faults();
 
+        // Each hop delivers, in random order, what the previous hop sent.
         for _ in 0..MAX_HOPS {
             if self.walker.deliverable.is_empty() || deliveries > MAX_DELIVERIES {
                 break;
@@ -267,6 +272,7 @@ impl Walk<'_> {
                 let Address { from, to, .. } = packet.address;
                 let is_slow = self.is_slow(&packet);
                 if from == to && is_slow {
+                    // A node's message to itself is never held. It only waits for the next move.
                     delayed_to_self.push(packet);
                 } else if from != to
                     && packet.receiver().is_some()
@@ -281,6 +287,7 @@ impl Walk<'_> {
             }
         }
 
+        // If a limit ended the loop, some messages are still undelivered.
         self.hold_deliverable();
         self.walker.deliverable.extend(delayed_to_self);
     }
