@@ -98,8 +98,8 @@ impl ByzantineModel {
         // A wipe replaces a disk by an empty one. Runs with liars schedule none.
         let fault_schedules = &mut config.nemesis.strikes;
         fault_schedules.remove(&Fault::Wipe);
-        // With more liars than it tolerates, the algorithm owes no progress, so the liveness check is turned
-        // off.
+        // With more liars than it tolerates, the algorithm need not make progress, so the liveness check is
+        // turned off.
         if liars > tolerated {
             config.liveness.operations = 0;
         }
@@ -201,6 +201,7 @@ impl ByzantineModel {
 /// twins' second copies.
 fn draw_splits(plan: &Liars, faults_end: Time, draws: &mut Draws) -> Vec<Split> {
     let periods = [0, 1, 1, 2, 3, 6][draws.below(6) as usize];
+    // One period always lasts until the faults end. The others end at random times before that.
     let mut ends: Vec<Time> = (0..periods)
         .map(|nth| if nth == 0 { faults_end } else { Time(draws.below(faults_end.0.max(1))) })
         .collect();

@@ -170,6 +170,7 @@ impl Causality {
             if index == from {
                 return Some((self.path_steps(from, to, &reached), messages));
             }
+            // A path with fewer messages has reached this event since it was queued.
             if reached[&index].messages < messages {
                 continue;
             }
@@ -177,10 +178,13 @@ impl Causality {
             let event = &self.events[index];
             let causes = [(event.previous, messages), (event.sent_by, messages + 1)];
             for (cause, count) in causes.into_iter().filter_map(|(cause, count)| Some((cause?, count))) {
-                if cause < from || reached.get(&cause).is_some_and(|known| known.messages <= count) {
+                // Causes precede their effects, so no path from `from` leads through an earlier event.
+                if cause < from || reached.get(&cause).is_some_and(|best| best.messages <= count) {
                     continue;
                 }
                 reached.insert(cause, PathToEnd { messages: count, next: index });
+                // This is a 0-1 breadth-first search: free edges go to the front, which keeps the queue
+                // sorted by the number of messages.
                 if count == messages {
                     queue.push_front((cause, count));
                 } else {

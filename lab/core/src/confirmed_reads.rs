@@ -108,8 +108,10 @@ impl Packets {
         *self.stamps.get(packet.checked_sub(self.first)? as usize)?
     }
 
-    fn take(&mut self, PacketId(packet): PacketId) -> Option<Stamp> {
+    fn remove(&mut self, PacketId(packet): PacketId) -> Option<Stamp> {
         let stamp = self.stamps.get_mut(packet.checked_sub(self.first)? as usize)?.take();
+        // Dropping the empty slots at the front makes the queue begin at the oldest packet that is still in
+        // flight.
         while self.stamps.pop_front_if(|stamp| stamp.is_none()).is_some() {
             self.first += 1;
         }
@@ -167,7 +169,7 @@ impl Tracker {
     }
 
     fn on_delivery(&mut self, id: NodeId, from: NodeId, packet: PacketId) {
-        if let Some(stamp) = self.in_flight.take(packet) {
+        if let Some(stamp) = self.in_flight.remove(packet) {
             let latest = entry_of(entry_of(&mut self.received, id), from);
             latest.sent_in = latest.sent_in.max(stamp.sent_in);
             latest.has_seen = latest.has_seen.max(stamp.has_seen);
@@ -275,7 +277,7 @@ impl<N: Node> Observer<N> for ReadQuorumCheck<N> {
                 }
             }
             (StepKind::Dropped { packet, .. }, _) => {
-                self.tracker.in_flight.take(*packet);
+                self.tracker.in_flight.remove(*packet);
             }
             // A client that is redirected to another node repeats the same read there, so the read stays
             // open.

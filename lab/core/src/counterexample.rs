@@ -15,10 +15,6 @@ use crate::{
     subject::Subject,
 };
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Schedule`")]
-pub use Schedule as Course;
-
 pub mod actions;
 pub mod file;
 pub mod limit;
@@ -36,9 +32,6 @@ const MAX_DEVIATIONS: usize = 40;
 
 /// How many rows of a long diagram are shown: the last ones.
 pub const MAX_ROWS: usize = 60;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_ROWS`")]
-pub const MOST_ROWS: usize = MAX_ROWS;
 
 /// The lines above the diagram of a counterexample.
 #[doc(hidden)]
@@ -69,9 +62,14 @@ impl Counterexample {
         Counterexample { seed, nodes, node, violation, course: Schedule::Timed(Box::new(config)) }
     }
 
+    /// Returns the schedule that reproduces the violation.
+    pub fn schedule(&self) -> &Schedule {
+        &self.course
+    }
+
     /// Returns the actions of the run. A run that depends on timing has none.
     pub fn actions(&self) -> &[actions::Line] {
-        match &self.course {
+        match self.schedule() {
             Schedule::Actions(actions) => actions,
             Schedule::Timed(_) => &[],
         }
@@ -80,7 +78,7 @@ impl Counterexample {
     /// Returns the faults and unusual delays of a timed run. Returns `None` for a list of actions, or if the
     /// seed draws everything.
     pub fn deviations(&self) -> Option<&[Deviation]> {
-        match &self.course {
+        match self.schedule() {
             Schedule::Actions(_) => None,
             Schedule::Timed(config) => config.deviations.as_deref(),
         }
@@ -88,7 +86,7 @@ impl Counterexample {
 
     /// Returns whether the violation depends on timing, so that a list of actions cannot reproduce it.
     pub fn needs_timing(&self) -> bool {
-        matches!(self.course, Schedule::Timed(_))
+        matches!(self.schedule(), Schedule::Timed(_))
     }
 
     /// Returns the number of actions, or the number of deviations of a timed run.
@@ -127,7 +125,8 @@ impl Counterexample {
     /// replay, if one was made.
     fn describe(&self, unshrunk_len: Option<usize>, rows: Option<&Rows>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
-        let Violation { property, story: message } = &self.violation;
+        let property = &self.violation.property;
+        let message = self.violation.message();
         // A run that violates nothing is stored in this type too. Only such a run has an origin, such as
         // "directed by hand".
         let violation = match self.origin() {
@@ -138,7 +137,7 @@ impl Counterexample {
 
         let nodes = self.nodes;
         let deviations = self.deviations().unwrap_or_default();
-        let run = match &self.course {
+        let run = match self.schedule() {
             Schedule::Actions(actions) => {
                 let unshrunk_len = unshrunk_len.filter(|len| *len > actions.len());
                 let shrunk_from = unshrunk_len.map(|len| format!(", shrunk from {len}")).unwrap_or_default();
@@ -186,9 +185,12 @@ impl Counterexample {
         let shrunk_from = unshrunk_len.map(|len| format!(" (shrunk from {len})")).unwrap_or_default();
         let mut parts = Vec::new();
         match config.deviations.as_ref().map(Vec::len) {
+            // Without a list of deviations, the seed draws the faults, so only their kinds can be named.
             None => {
                 parts.extend(config.fault_kinds().iter().map(|fault| fault.name().to_owned()));
-                parts.extend(config.scenario.as_ref().map(|_| "the faults of its scenario".to_owned()));
+                if config.scenario.is_some() {
+                    parts.push("the faults of its scenario".to_owned());
+                }
             }
             Some(0) => {}
             Some(1) => parts.push(format!("1 fault or timing change{shrunk_from}")),
@@ -201,7 +203,9 @@ impl Counterexample {
         if config.is_mixed() {
             parts.push("mixed settings".to_owned());
         }
-        parts.extend(self.cut_off_nodes().map(|nodes| format!("{nodes} cut off")));
+        if let Some(nodes) = self.cut_off_nodes() {
+            parts.push(format!("{nodes} cut off"));
+        }
 
         if parts.is_empty() {
             // Any property may fail during the liveness phase, whose partition is a fault too.
@@ -250,7 +254,7 @@ impl Counterexample {
         let mut notes = vec![
             "  note: if a call may rightly wait for ever, declare that in `Simulated::liveness` or `Cluster::liveness`.".to_owned(),
         ];
-        if matches!(self.course, Schedule::Timed(_)) {
+        if self.needs_timing() {
             notes.push(
                 "        If a backlog may take longer to drain, raise the setting liveness.overtime."
                     .to_owned(),
@@ -262,7 +266,7 @@ impl Counterexample {
     /// Names the rate of calls, if they arrive without waiting for answers (an open loop). This load alone
     /// may cause the violation, and is not among the deviations.
     fn open_loop_cause(&self) -> Option<String> {
-        let Schedule::Timed(config) = &self.course else { return None };
+        let Schedule::Timed(config) = self.schedule() else { return None };
         Some(format!("    · calls arrive at client.rate = {} for {:?}", config.rate()?, config.fault_phase()))
     }
 
@@ -301,6 +305,14 @@ impl Counterexample {
 #[doc(hidden)]
 #[deprecated(note = "renamed to `no_violation`")]
 pub use no_violation as nothing;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Schedule`")]
+pub use Schedule as Course;
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_ROWS`")]
+pub const MOST_ROWS: usize = MAX_ROWS;
 
 #[cfg(test)]
 mod tests {

@@ -186,9 +186,13 @@ impl<A: Simulated> Diagram<A> {
         let Some(&records_after) = (from.0 as usize).checked_sub(1).and_then(|slot| written.get(slot)) else {
             return;
         };
+        // `written` already counts the records of this step. Going through the effects backwards gives the
+        // number of records that the node had written before each output.
         let mut records_before = records_after;
         for (index, effect) in step.what.effects().iter().enumerate().rev() {
-            records_before -= u64::from(matches!(effect, Effect::Persist(_)));
+            if matches!(effect, Effect::Persist(_)) {
+                records_before -= 1;
+            }
             let (to, kind) = match effect {
                 Effect::Send(to, message) => (Place::Node(*to), message.kind()),
                 Effect::Reply(caller, Answer::Done(_)) => (Place::Client(caller.client), "a response"),

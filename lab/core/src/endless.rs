@@ -57,6 +57,8 @@ impl MessageLoopCheck {
 
     /// Records a message from a node to itself. `cause` is the step that sent it.
     fn sent_itself(&mut self, node: NodeId, packet: PacketId, cause: u64) -> Result<(), Violation> {
+        // The message continues a chain only if the step that sent it handled a message from the node to
+        // itself.
         let chain_length = self
             .last_to_itself
             .filter(|(step, _)| *step == cause)

@@ -165,7 +165,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
 
     /// Returns the node's contents after the last step, as rows of cells.
     fn state_rows(&mut self) -> Option<Vec<Row>> {
-        self.replicas.as_ref().map(|_| mem::take(&mut self.rows))
+        if self.replicas.is_some() { Some(mem::take(&mut self.rows)) } else { None }
     }
 
     /// Simulates the run again, to find the contents that the trace alone cannot reconstruct. Each `Moment`
@@ -193,6 +193,7 @@ fn join_captions(mut captions: Vec<String>) -> Option<String> {
         captions.truncate(MAX_CAPTIONS);
         captions.push("…".to_owned());
     }
+    // Commas would be ambiguous between captions that have punctuation of their own.
     let separator = if captions.iter().any(|caption| caption.contains([',', ':'])) { "; " } else { ", " };
     (!captions.is_empty()).then(|| captions.join(separator))
 }
@@ -269,6 +270,7 @@ impl<A: Simulated> TypedInterpreter<A> {
             }
         };
 
+        // A boot has no input, and no earlier state to compare with.
         let view_before = if input.is_some() { self.views[index].as_ref() } else { None };
         let finished_step = NodeStep { node, input, effects, before: view_before };
         let mapped = (spec.actions)(&finished_step);

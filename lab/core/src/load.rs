@@ -11,9 +11,6 @@ use synod_simulator::{self as simulator, Draws, ReuseResponse};
 
 /// The parameters of a workload. The algorithm interprets them, and the simulator only stores them.
 pub type WorkloadParams = BTreeMap<String, String>;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `WorkloadParams`")]
-pub use WorkloadParams as Words;
 
 pub(crate) mod compat;
 #[doc(hidden)]
@@ -119,3 +116,7 @@ impl<N: Node> simulator::Workload<N> for Load<N> {
         }
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `WorkloadParams`")]
+pub use WorkloadParams as Words;

@@ -165,15 +165,10 @@ pub fn parse_request<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Req
     let quoted =
         || if text.is_empty() { None } else { codec::from_text_strictly(&format!("\"{text}\"")).ok() };
     codec::from_text_strictly(text).ok().or_else(quoted).map(N::request_for).ok_or_else(|| {
+        // The examples are one write and one read, as far as the workload has them.
         let examples = [false, true].into_iter().filter_map(example_command::<N::Machine>);
         Vec::from_iter(examples.filter_map(|command| serde_json::to_string(&command).ok())).join(" or ")
     })
-}
-
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
-pub fn typed<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
-    parse_request::<N>(text)
 }
 
 /// Formats a request as its command alone.
@@ -186,4 +181,10 @@ pub fn format_request<N: Replica>(request: &N::Request) -> String {
 #[doc(hidden)]
 pub fn format_response<N: Replica>(response: &N::Response) -> String {
     N::output_in(response).map_or_else(|| readable(response), |output| readable(output))
+}
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
+pub fn typed<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
+    parse_request::<N>(text)
 }

@@ -28,9 +28,6 @@ pub use timeline::{Timeline, over_time};
 /// The maximum number of seeds for one value. The latencies of all their calls are kept until the row is
 /// done.
 pub const MAX_SEEDS: u64 = 10_000;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_SEEDS`")]
-pub const MOST_SEEDS: u64 = MAX_SEEDS;
 
 /// The columns of every algorithm. `bytes` is measured only if it is asked for, because it encodes every
 /// message.
@@ -178,3 +175,7 @@ impl RowBuilder {
         Row { value: value.to_owned(), readings, violated, undecided }
     }
 }
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_SEEDS`")]
+pub const MOST_SEEDS: u64 = MAX_SEEDS;

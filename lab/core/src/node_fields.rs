@@ -40,11 +40,11 @@ pub(crate) fn set_field(
 pub(crate) fn field<'a>(node: &'a mut Json, path: &str) -> Result<&'a mut Json, String> {
     let mut slot = node;
     for name in path.split('.') {
-        let known: Vec<String> =
+        let field_names: Vec<String> =
             slot.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default();
-        slot = slot
-            .get_mut(name)
-            .ok_or_else(|| format!("a node has no setting {name:?} there; there are {}", known.join(", ")))?;
+        slot = slot.get_mut(name).ok_or_else(|| {
+            format!("a node has no setting {name:?} there; there are {}", field_names.join(", "))
+        })?;
     }
     Ok(slot)
 }

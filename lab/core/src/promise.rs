@@ -264,6 +264,8 @@ impl<N: Node> Promise<N> {
     /// Returns the history without regard to expected anomalies.
     pub(crate) fn raw_history(&self, calls: &[ClientCall<N>]) -> Result<History, String> {
         let possibly_executed = possibly_executed(calls);
+        // A history allows one open call per client. An unanswered call stays open when its client calls
+        // again, so it moves to a synthetic client.
         let abandoned_calls = abandoned_calls(
             &mut calls.iter().map(|call| (call.client, call.number, call.returned.is_some())),
         );

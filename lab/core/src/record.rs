@@ -35,10 +35,6 @@ pub struct RecordOptions<'a> {
     pub is_violated: bool,
 }
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RecordOptions`")]
-pub use RecordOptions as Wanted;
-
 /// The size limit of a recording. A longer run is recorded only around its notable events.
 #[derive(Clone, Copy, Debug)]
 pub struct Limit<'a> {
@@ -217,3 +213,7 @@ impl<N: Node> Observer<N> for Recorder<'_, N> {
         }
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `RecordOptions`")]
+pub use RecordOptions as Wanted;

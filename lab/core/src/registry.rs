@@ -144,12 +144,6 @@ impl Entry {
         self.with_model_checker(model_checker::<A>())
     }
 
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `with_model_checking`")]
-    pub const fn explored<A: Explored>(self) -> Entry {
-        self.with_model_checking::<A>()
-    }
-
     /// Model-checks one scope. Returns `None` if the algorithm has no [`check`](Entry::check).
     #[doc(hidden)]
     pub fn model_check(
@@ -183,12 +177,6 @@ impl Entry {
         Entry { subject, spec: Some(spec), ..self }
     }
 
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `with_trace_validation`")]
-    pub const fn held_to_spec<A: Conforms>(self) -> Entry {
-        self.with_trace_validation::<A>()
-    }
-
     /// Adds the algorithm to the comparison of those that replicate the key–value store.
     pub const fn compared<A: crate::comparison::Replicates>(self) -> Entry {
         Entry { contestant: Some(crate::comparison::contestant::<A>()), ..self }
@@ -197,6 +185,18 @@ impl Entry {
     /// Returns the algorithm's name on the command line.
     pub const fn name(&self) -> &'static str {
         self.subject.name
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `with_model_checking`")]
+    pub const fn explored<A: Explored>(self) -> Entry {
+        self.with_model_checking::<A>()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `with_trace_validation`")]
+    pub const fn held_to_spec<A: Conforms>(self) -> Entry {
+        self.with_trace_validation::<A>()
     }
 }
 

@@ -142,6 +142,7 @@ impl Settings {
 /// `config` is the result.
 pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
     let mut warnings = Vec::new();
+    // Of several values for one setting, the last wins.
     for (index, (name, value)) in set.iter().enumerate() {
         let last_override = set[index + 1..].iter().rfind(|(other, _)| other == name);
         if let Some((_, last)) = last_override.filter(|(_, last)| last != value) {
@@ -156,6 +157,8 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
         );
     }
 
+    // Only the algorithm can parse its workload parameters, so any word such as `n7` counts as the name of a
+    // node.
     for (name, value) in config.workload() {
         let words = value.split(|c: char| !c.is_alphanumeric());
         let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
@@ -168,6 +171,7 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
         }
     }
 
+    // `time_for_liveness` includes a margin of a factor of two, which the warning leaves out.
     let total_think_time = time_for_liveness(config) / 2;
     if config.liveness.within < total_think_time {
         let within = format_duration(config.liveness.within);

@@ -33,10 +33,6 @@ pub(crate) mod requests;
 pub use requests::{in_words, typed_request};
 pub(crate) mod to_actions;
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `AutoSteps`")]
-pub use AutoSteps as GoOn;
-
 /// Plays the actions, writes every step as a trace, and returns the resulting scene and any further actions.
 pub(crate) fn play<A: Simulated>(
     session: &Counterexample,
@@ -76,7 +72,7 @@ pub(crate) fn play<A: Simulated>(
 
 fn trace_header(algorithm: &str, session: &Counterexample) -> Header {
     // Only a timed run has a configuration, which is how readers of the trace recognize it.
-    let config = match &session.course {
+    let config = match session.schedule() {
         Schedule::Timed(config) => serde_json::to_value(config).unwrap_or_default(),
         Schedule::Actions(_) => serde_json::Value::Null,
     };
@@ -197,3 +193,7 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
     }
     actions
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `AutoSteps`")]
+pub use AutoSteps as GoOn;

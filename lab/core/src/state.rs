@@ -141,11 +141,14 @@ impl Parser<'_> {
         while let Some((index, letter)) = letters.next() {
             let next = letters.peek().map(|(_, next)| *next);
             match letter {
+                // An escaped character, such as `\"`, does not end the string.
                 '\\' if is_quoted => {
                     letters.next();
                 }
                 '"' => is_quoted = !is_quoted,
                 _ if is_quoted => {}
+                // Only a colon before whitespace separates a key from its value. Any other, as in `a::b`, is
+                // text.
                 ':' if !next.is_some_and(char::is_whitespace) => {}
                 '{' | '}' | '(' | ')' | '[' | ']' | ',' | ':' => {
                     end = index;
@@ -196,6 +199,7 @@ impl Value {
 impl Group {
     /// Returns whether this is a struct with named fields, as opposed to a map.
     fn is_struct(&self) -> bool {
+        // Structs and maps both print in braces, so only the form of the keys tells them apart.
         let is_name = |item: &Item| {
             let key = item.key.as_ref().map(Value::name).unwrap_or_default();
             key.starts_with(|first: char| first.is_ascii_lowercase() || first == '_')

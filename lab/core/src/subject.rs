@@ -134,10 +134,6 @@ pub fn node_config_from_json<A: Simulated>(node_config: &Json) -> ConfigOf<A> {
         .unwrap_or_else(|error| panic!("{}: its settings cannot be read back: {error}", A::NAME))
 }
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `node_config_from_json`")]
-pub use node_config_from_json as typed;
-
 /// Runs to the end, under the algorithm's invariants and one more observer, and checks all properties.
 pub(crate) fn run<A: Simulated, O: Observer<A::Node>>(
     config: &Config,
@@ -210,3 +206,7 @@ pub(crate) fn deviations<A: Simulated>(config: &Config, node_config: &Json) -> O
     .ok()?;
     Some(with_deviations)
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `node_config_from_json`")]
+pub use node_config_from_json as typed;

@@ -62,20 +62,11 @@ pub trait Summary<N: Node> {
     }
 }
 
-#[doc(hidden)]
-pub use Summary as Chronicle;
 pub(crate) use first_events::WithFirstEvents;
 pub use leaders::{Elected, Leaders};
 pub(crate) use outage::FaultPeriods;
 pub use outage::LongestOutage;
 pub use waits::{Waits, waiting_call};
-
-/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives
-/// the warning.
-#[doc(hidden)]
-#[deprecated(note = "the trait was renamed to `Summary`")]
-#[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
-pub const Chronicle: () = ();
 
 /// The default summary, which lists the events whose notes mark them as important.
 pub(crate) struct DefaultSummary<N: Node> {
@@ -196,6 +187,7 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
                 step.fault_event(nodes).map(|event| fault_line(&event, &|id| nodes.get(id).is_some()))
             }
             (StepKind::Crashed { .. }, Place::Node(node)) => Some(Line::new(format!("{node} crashes"))),
+            // A boot at time zero is the start of the run, not a restart.
             (StepKind::Booted { records, .. }, Place::Node(node)) if step.at > Time::ZERO => {
                 Some(Line::new(format!("{node} restarts with {}", count(*records, "record"))))
             }
@@ -219,7 +211,9 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
         let step_line = self.algorithm.watch(step, nodes);
         // `--lecture` lists minor events only if the algorithm reports few major ones, so the major ones are
         // counted.
-        self.lines.first_events.major_count += step_line.iter().filter(|line| !line.is_detail).count();
+        if let Some(step_line) = &step_line {
+            self.lines.first_events.count_if_major(step_line);
+        }
         for line in line.into_iter().chain(step_line) {
             self.lines.push(step.number, step.at, line);
         }
@@ -229,7 +223,7 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
                 if let Effect::Event(event) = effect
                     && let Some(line) = self.algorithm.tell(step.at, node, event)
                 {
-                    self.lines.first_events.major_count += usize::from(!line.is_detail);
+                    self.lines.first_events.count_if_major(&line);
                     self.lines.push(step.number, step.at, line);
                 }
             }
@@ -269,7 +263,9 @@ impl RunSummary {
     /// Adds a line. Without `verbose`, details are dropped, and of the lines beyond `MAX_LINES` only the last
     /// few stay.
     fn push(&mut self, step: u64, at: Time, line: Line) {
-        self.main_line_count += usize::from(!line.is_detail);
+        if !line.is_detail {
+            self.main_line_count += 1;
+        }
         if line.is_moment {
             self.moments.push(step);
         }
@@ -298,7 +294,7 @@ impl RunSummary {
     pub fn text(&self, verbose: bool) -> Vec<String> {
         let is_shown = |(_, line): &&(Time, Line)| verbose || !line.is_detail;
         let lines = self.lines.iter().chain(&self.tail).filter(is_shown);
-        let lines: Vec<String> = lines.map(|(at, line)| format!("{at:>8}  {}", line.text)).collect();
+        let lines: Vec<String> = lines.map(|(at, line)| timed_text(*at, line)).collect();
         if verbose || self.main_line_count <= MAX_LINES {
             return lines;
         }
@@ -306,6 +302,11 @@ impl RunSummary {
         let gap = format!("       …  {left_out} more lines (--verbose shows them)");
         [&lines[..HEAD_LINES], &[gap], &lines[lines.len() - TAIL_LINES..]].concat()
     }
+}
+
+/// Formats a line with its time in front.
+fn timed_text(at: Time, line: &Line) -> String {
+    format!("{at:>8}  {}", line.text)
 }
 
 fn fault_line(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> bool) -> Line {
@@ -335,6 +336,16 @@ pub use RunSummary as Story;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `FaultsOnly`")]
 pub use FaultsOnly as Untold;
+
+#[doc(hidden)]
+pub use Summary as Chronicle;
+
+/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives
+/// the warning.
+#[doc(hidden)]
+#[deprecated(note = "the trait was renamed to `Summary`")]
+#[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
+pub const Chronicle: () = ();
 
 #[cfg(test)]
 mod tests {

@@ -42,7 +42,7 @@ pub fn walk(
 
     let mut step = 0;
     // After which step each node was shown last, and its state then.
-    let mut shown: BTreeMap<NodeId, (usize, Vec<Field>)> = BTreeMap::new();
+    let mut last_printed: BTreeMap<NodeId, (usize, Vec<Field>)> = BTreeMap::new();
     writeln!(out, "{HELP}")?;
     for line in input.lines() {
         let line = line?;
@@ -71,7 +71,7 @@ pub fn walk(
                 match node.strip_prefix('n').unwrap_or(node).parse().map(NodeId) {
                     Ok(id) if (1..=counterexample.nodes).contains(&id.0) => {
                         let fields = state::fields(&replay_to(step, Some(id))?.state.unwrap_or_default());
-                        let before = shown.insert(id, (step, fields.clone()));
+                        let before = last_printed.insert(id, (step, fields.clone()));
                         print_state(id, &fields, before.filter(|(at, _)| *at != step), out)?;
                     }
                     Ok(id) => {

@@ -129,6 +129,7 @@ fn change_within(
         _ => Vec::new(),
     };
     draws.shuffle(&mut parts);
+    // If no part can take the change, the whole value is the last resort.
     parts.into_iter().any(|(name, part)| change_within(name, part, change, earlier, draws))
         || (!tries_whole_first && change_here(name, value, change, earlier, draws))
 }

@@ -147,6 +147,7 @@ impl<A: Conforms> fmt::Debug for Audit<A> {
 impl<A: Conforms> Audit<A> {
     /// Audits the next step. The text of a breach follows the name of the step's node or client.
     pub(super) fn add(&mut self, step: &Step<'_, A::Node>) -> Result<(), Breach> {
+        // A client may receive only a response that some node has sent for this call.
         if let StepKind::Returned { caller, answer, .. } = &step.what
             && let Answer::Done(response) = &**answer
             && !self.sent_digests.contains(&digest(&(caller.client, caller.number, response)))

@@ -15,7 +15,7 @@ use crate::{byzantine, subject::Subject};
 impl Counterexample {
     /// Returns the plan of the Byzantine nodes, which is empty in most counterexamples.
     pub fn liars(&self) -> Liars {
-        match &self.course {
+        match self.schedule() {
             // The plan was checked when the file was read.
             Schedule::Actions(_) => byzantine::plan_in(&self.node).unwrap_or_default(),
             Schedule::Timed(config) => config.liars.plan.clone(),
@@ -25,7 +25,8 @@ impl Counterexample {
     /// Returns the number of simulated processes: the nodes, their twins, and a replaced disk that has booted
     /// again.
     pub fn places(&self) -> u32 {
-        self.liars().nodes_and_twins(self.nodes) + u32::from(self.old_disk_of().is_some())
+        let nodes_and_twins = self.liars().nodes_and_twins(self.nodes);
+        if self.old_disk_of().is_some() { nodes_and_twins + 1 } else { nodes_and_twins }
     }
 
     /// Replaces the schedule by a list of actions, and keeps the Byzantine nodes.
@@ -59,7 +60,7 @@ pub(crate) fn shrink_byzantine_plan(algorithm: &Subject, mut found: Found) -> Fo
         let simpler = byzantine::simpler_plans(&current.liars()).into_iter().find_map(|plan| {
             let changed = current.with_liars(plan);
             // A replay file must not name the node id of a twin that was removed.
-            if let Schedule::Timed(config) = &changed.course {
+            if let Schedule::Timed(config) = changed.schedule() {
                 check_nodes_exist(config).ok()?;
             }
             let end_of_run = Until::default();

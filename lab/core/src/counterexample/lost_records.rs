@@ -39,8 +39,7 @@ impl Counterexample {
 
         // A timed run may have many crashes that play no part in the violation, so only a list of actions
         // gets the hint.
-        let schedule = &self.course;
-        let (Schedule::Actions(_), Some(node)) = (schedule, rows.first_to_lose_records) else {
+        let (Schedule::Actions(_), Some(node)) = (self.schedule(), rows.first_to_lose_records) else {
             return Vec::new();
         };
         vec![

@@ -17,8 +17,7 @@ impl Counterexample {
     /// Returns the simulator's configuration, if the counterexample's schedule is a timed run with mixed
     /// settings.
     fn mixed_config(&self) -> Option<&Config> {
-        let schedule = &self.course;
-        let Schedule::Timed(config) = schedule else { return None };
+        let Schedule::Timed(config) = self.schedule() else { return None };
         config.is_mixed().then_some(config)
     }
 

@@ -71,8 +71,8 @@ impl Recording {
 
         // If no steps are left, the limit may have cut the trace short, so a second run supplies the hash of
         // all steps.
-        let Counterexample { course: schedule, node: node_settings, .. } = run;
-        let whole = match (schedule, steps_left) {
+        let node_settings = &run.node;
+        let whole = match (run.schedule(), steps_left) {
             (Schedule::Timed(config), 0) => subject
                 .simulate(config, node_settings)
                 .ok()
@@ -133,6 +133,7 @@ impl Recording {
 /// Names the crates in the path of a type. Synod's own crates share one name, so that types can move between
 /// them.
 fn defining_crates(path: &str) -> String {
+    // A generic type such as `a::B<c::D>` contains several paths. Each begins with the name of a crate.
     let paths = path.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
     let mut crates: Vec<&str> = paths.filter_map(|path| Some(path.split_once("::")?.0)).collect();
     let is_ours = |name: &str| name.starts_with("synod_") && !name.starts_with("synod_teaching");

@@ -35,8 +35,7 @@ pub(crate) fn replay<A: Simulated>(
     counterexample: &Counterexample,
     until: Until,
 ) -> Result<Replayed, ConfigError> {
-    let schedule = &counterexample.course;
-    match schedule {
+    match counterexample.schedule() {
         Schedule::Actions(actions) => Ok(replay_actions::<A>(counterexample, actions, until)),
         Schedule::Timed(config) => replay_timed::<A>(counterexample, config, until),
     }
@@ -305,12 +304,6 @@ pub fn check_replay<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::
     check_replay_of(&const { Subject::of::<A>() }, &mut text.as_bytes())
 }
 
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `check_replay`")]
-pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
-    check_replay::<A>(text)
-}
-
 /// Implements `check_replay` without the type of the algorithm, so that the code is compiled once.
 fn check_replay_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<dyn std::error::Error>> {
     let accepts_edits = false;
@@ -321,4 +314,10 @@ fn check_replay_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<
     })?
     .violation;
     violation.map_or(Ok(()), |violation| Err(violation.into()))
+}
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `check_replay`")]
+pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
+    check_replay::<A>(text)
 }

@@ -29,8 +29,7 @@ fn header(counterexample: &Counterexample, found_by: Option<&str>) -> String {
         text += &format!("//!\n//! Found by `{command}`.\n");
     }
 
-    let schedule = &counterexample.course;
-    if let Schedule::Actions(actions) = schedule {
+    if let Schedule::Actions(actions) = counterexample.schedule() {
         text += "//!\n//! ```text\n";
         for (action, number) in actions.iter().zip(1..) {
             text += &format!("//! {number:>3}  {}\n", action.text);

@@ -222,7 +222,7 @@ fn shrink_timed(subject: &Subject, config: &Config, node_config: &Json, violatio
     };
     // With few deviations left, a list of actions may show the violation, although that of the whole run did
     // not.
-    match &found.counterexample.course {
+    match found.counterexample.schedule() {
         Schedule::Timed(config) => match subject.shrink_timed_run(config, &found.counterexample.node) {
             Shrunk::Found(untimed) => *untimed,
             Shrunk::Holds | Shrunk::NeedsTimes(_) => found,

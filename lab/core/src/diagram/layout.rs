@@ -270,6 +270,7 @@ impl Row {
             return cells.into_iter().collect();
         };
 
+        // A message from a node is an arrow from the sender's lane, which crosses the lanes in between.
         if let Some(from) = self.from.filter(|from| (1..=self.lanes.len()).contains(&(from.0 as usize))) {
             let other_column = lane_column(from, lane_width);
             let left = column.min(other_column);
@@ -286,6 +287,7 @@ impl Row {
                     cells[other_column] = '┤';
                     cells[column + 1] = '◀';
                 }
+                // A message from a node to itself has no arrow.
                 std::cmp::Ordering::Equal => {}
             }
         }

@@ -131,6 +131,8 @@ fn may_prevent_progress(changed: &[Difference<'_>]) -> bool {
     let has_duration = |value| !durations::in_settings(value).is_empty();
     let numbers: Vec<(f64, f64)> =
         changed.iter().filter_map(|change| change.old.as_f64().zip(change.new.as_f64())).collect();
+    // The first setting is below the second in both versions, like a heartbeat and its timeout. The worst mix
+    // pairs its larger value with the smaller value of the second.
     let may_lose_their_margin = |(old, new): (f64, f64), (other_old, other_new): (f64, f64)| {
         old < other_old && new < other_new && 2.0 * old.max(new) > other_old.min(other_new)
     };

@@ -66,6 +66,8 @@ pub(crate) fn with_replays<A: Simulated, M: Watch<A::Node>>(
         let mut replayer = PathReplayer::<A>::new(&scope, &opening, &invariants);
         let mut previous = Vec::new();
         for (path, reply) in requests {
+            // The replay resumes within the prefix that this path shares with the previous one, as far as
+            // there are checkpoints.
             let shared_prefix = previous.iter().zip(&path).take_while(|(one, other)| one == other).count();
             let failure = replayer.check_path(shared_prefix.min(replayer.checkpoints.len() - 1), &path);
             let _ = reply.send(failure.map(|(_, violation)| violation));

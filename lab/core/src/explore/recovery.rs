@@ -43,10 +43,12 @@ pub(crate) fn with_recovery<A: Simulated, M: Watch<A::Node>>(
         return Err(format!("recovery cannot be checked: {why}"));
     }
 
+    // A non-blocking algorithm must recover while the largest minority stays down.
     let max_down = if recovery == Recovery::NonBlocking { (scope.nodes as usize - 1) / 2 } else { 0 };
     let opening = model.opening().to_vec();
     let find_dead_end: fn(&_, &_) -> _ = dead_end::<A>;
     let replay: Replay<A::Node> = Box::new(move |path| {
+        // A path begins after the scope's opening steps, so the replay takes those first.
         let violation = find_dead_end(&scope, &[&opening[..], &path].concat()[..])?.violation;
         let property = if violation.property == NON_BLOCKING { NON_BLOCKING } else { CAN_RECOVER };
         Some(Violation::new(property, violation.message()))

@@ -40,15 +40,10 @@ pub fn parse_request(text: &str) -> Result<Command, String> {
     parse(text).ok_or_else(|| EXAMPLES.to_owned())
 }
 
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
-pub fn typed(text: &str) -> Result<Command, String> {
-    parse_request(text)
-}
-
 fn parse(text: &str) -> Option<Command> {
     let unquoted = |text: &str| text.trim().trim_matches('"').to_owned();
     let value = |text: &str| text.trim().parse().map_or_else(|_| Value::Text(unquoted(text)), Value::Number);
+    // `key=value` is a put, and `key+=text` is an append.
     if let Some((left, right)) = text.split_once('=') {
         return Some(match left.strip_suffix('+') {
             _ if right.trim().is_empty() || right.contains('=') => return None,
@@ -64,6 +59,12 @@ fn parse(text: &str) -> Option<Command> {
         ["cas", name, from, to] => Command::Cas { key: key(name)?, from: value(from), to: value(to) },
         _ => return None,
     })
+}
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
+pub fn typed(text: &str) -> Result<Command, String> {
+    parse_request(text)
 }
 
 #[cfg(test)]

@@ -99,6 +99,8 @@ impl<M: StateMachine> MachineChecks<M> {
             check_read(state, command).map_err(|why| Violation::new(BEHAVES_AS_DECLARED, why))?;
         }
 
+        // The command is paired with each recent one in both orders, because either may be the update that
+        // changes the output of the other.
         for (update, other) in self.recent.iter().flat_map(|earlier| [(earlier, command), (command, earlier)])
         {
             if !M::is_read_only(update)
@@ -200,6 +202,7 @@ fn check_write_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
 /// of these commands, and a chunk may end anywhere, so this check resumes the iteration after every command.
 fn check_chunked_transfer<M: StateMachine>(state: &M) -> Result<(), String> {
     let Some(size) = state.size() else { return Ok(()) };
+    // Either way of iterating may be endless in a faulty machine, so both are bounded.
     let max_commands =
         state.commands_after(None).take(size.saturating_add(MAX_EXTRA_COMMANDS)).count() + MAX_EXTRA_COMMANDS;
     let mut commands = std::iter::successors(state.commands_after(None).next(), |previous| {

@@ -86,6 +86,7 @@ impl<M: StateMachine> Model for SequentialSpec<M> {
         let mut after = state.clone();
         match catch_unwind(AssertUnwindSafe(|| after.apply(command))) {
             Ok(output) => {
+                // A call without an answer may have had any output.
                 if observed.is_none_or(|observed| *observed == output) {
                     next_states.push(after);
                 }

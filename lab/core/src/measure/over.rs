@@ -24,11 +24,14 @@ impl FromStr for Over {
         let mut values = Vec::new();
         for value in list.split(',').map(str::trim) {
             let number = |text: &str| text.trim().parse::<u64>().ok();
+            // `1..10` and `1..=10` both include 10.
             let range = value
                 .split_once("..")
                 .and_then(|(from, to)| number(from).zip(number(to.trim_start_matches('='))));
             match range {
                 Some((from, to)) if from > to => return Err(format!("{value} is empty; write {to}..{from}")),
+                // One value beyond the limit triggers the error below, so a huge range is never expanded in
+                // full.
                 Some((from, to)) => {
                     values.extend((from..=to).take(MAX_VALUES as usize + 1).map(|value| value.to_string()))
                 }

@@ -67,9 +67,9 @@ impl Table {
     /// Fails if one of them does not exist.
     pub fn keep(&mut self, names: &[String]) -> Result<(), String> {
         let find = |name: &String| {
-            let known = self.columns.iter().copied().find(|known| known == name);
-            known.ok_or_else(|| {
-                let own = self.columns.iter().filter(|known| !COLUMNS.contains(known));
+            let column = self.columns.iter().copied().find(|column| column == name);
+            column.ok_or_else(|| {
+                let own = self.columns.iter().filter(|column| !COLUMNS.contains(column));
                 let all: Vec<_> = COLUMNS.iter().chain(own).copied().collect();
                 format!("no run reported a column `{name}`; there are {}", all.join(", "))
             })

@@ -124,10 +124,10 @@ impl Timeline {
     /// # Errors
     /// Fails if one of them does not exist.
     pub fn keep(&mut self, names: &[String]) -> Result<(), String> {
-        let known = self.series.names();
+        let counters = self.series.names();
         let find = |name: &String| {
-            let found = known.iter().copied().find(|known| known == name);
-            found.ok_or_else(|| format!("no run counted `{name}`; there are {}", known.join(", ")))
+            let found = counters.iter().copied().find(|counter| counter == name);
+            found.ok_or_else(|| format!("no run counted `{name}`; there are {}", counters.join(", ")))
         };
         let names: Vec<_> =
             names.iter().filter(|name| *name != FAULTS).map(find).collect::<Result<_, _>>()?;

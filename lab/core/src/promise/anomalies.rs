@@ -218,6 +218,8 @@ fn restricted_to(part: &SubHistory, is_kept: &dyn Fn(usize) -> bool) -> SubHisto
         }
     }
 
+    // A read that still had a removed element would show a value that no transaction wrote, which is an
+    // anomaly of its own.
     let keys: HashSet<_> = removed_appends.iter().map(|(key, _)| *key).collect();
     let mut kept: SubHistory = part.iter().filter(|(number, _)| is_kept(*number)).cloned().collect();
     for operation in kept.iter_mut().flat_map(|(_, transaction)| &mut transaction.operations) {

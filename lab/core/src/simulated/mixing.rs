@@ -72,6 +72,8 @@ impl Mixing {
         }
 
         let Some(new) = new else { return Ok(None) };
+        // Settings that the algorithm itself offers need not keep the fault model. But a node that they leave
+        // out cannot boot with them.
         if (self.alternatives)(old).contains(&new) {
             let is_new = |node: &NodeId| config.mixed_boots(*node).contains(&true);
             return match dropped_nodes(old, &new).into_iter().find(is_new) {
@@ -80,6 +82,8 @@ impl Mixing {
             };
         }
 
+        // Any other settings must keep the fault model and the properties, since the run derives both from
+        // the old settings.
         match (self.has_same_model)(old, &new, config.nodes) {
             Ok(true) => Ok(Some(new)),
             Ok(false) => {

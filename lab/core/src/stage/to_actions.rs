@@ -113,6 +113,8 @@ impl<N: Node> Observer<N> for PrefixRecorder<N> {
         self.extractor.observe(step, nodes)?;
 
         let Losses { waiting, in_flight, lost } = &mut self.losses;
+        // Only the effect has the content of a message. Its packet id follows in a later `Sent` step, so the
+        // address waits until then.
         if let Place::Node(id) = step.place {
             self.views[id.0 as usize - 1] = nodes.get(id).map(Node::view);
             for (effect, number) in step.what.effects().iter().zip(0..) {

@@ -163,7 +163,7 @@ impl Subject {
     /// another state than the timed run does.
     #[doc(hidden)]
     pub fn convert_steps(&self, run: &Counterexample, steps: u64) -> ConvertedSteps {
-        if let Schedule::Timed(config) = &run.course
+        if let Schedule::Timed(config) = run.schedule()
             && fn_addr_eq(self.stage, self.liars.views.stage)
         {
             return (self.table().convert_steps)(config, &run.node, steps);
@@ -243,7 +243,7 @@ pub(crate) fn stage_view(
     auto_steps: &AutoSteps,
     trace: &mut dyn Write,
 ) -> (Scene, Vec<Line>) {
-    let (Schedule::Timed(config), 1..) = (&run.course, auto_steps.most) else {
+    let (Schedule::Timed(config), 1..) = (run.schedule(), auto_steps.most) else {
         return play(run, auto_steps, trace);
     };
     let ConvertedSteps { actions, diverged } = convert_steps(config, &run.node, auto_steps.most as u64);

@@ -70,6 +70,7 @@ struct Sampler<N: Node> {
 impl<N: Node> Observer<N> for Sampler<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         for effect in step.what.effects() {
+            // Messages from a node to itself do not count.
             if let Effect::Send(to, message) = effect
                 && !matches!(step.place, Place::Node(from) if from.0 == to.0)
             {

@@ -41,18 +41,25 @@ impl fmt::Display for LongestOutage {
 #[derive(Default)]
 pub(crate) struct FaultPeriods {
     /// Says whether a fault is still active after an event for its end, because faults may overlap.
-    lasting: Outages,
+    fault_tracker: Outages,
     /// The active faults, each with its start.
     open: Vec<(InjectedFault, Time)>,
-    /// The faults that are over, each with its start and end.
-    closed: Vec<(InjectedFault, Time, Time)>,
+    /// The faults that are over.
+    closed: Vec<FaultPeriod>,
     /// The end of fault injection.
     healed_at: Option<Time>,
 }
 
+/// One period in which a fault was active.
+struct FaultPeriod {
+    fault: InjectedFault,
+    from: Time,
+    to: Time,
+}
+
 impl FaultPeriods {
     fn record(&mut self, event: &FaultEvent, now: Time) {
-        self.lasting.record(event);
+        self.fault_tracker.record(event);
         match event {
             // The steps of each node say when it is down.
             _ if event.is_crash() => {}
@@ -60,8 +67,10 @@ impl FaultPeriods {
             FaultEvent::Began(fault) if fault.kind.timing() == Timing::Interval => {
                 self.open.push((fault.clone(), now))
             }
-            FaultEvent::Began(fault) => self.closed.push((fault.clone(), now, now)),
-            FaultEvent::Ended(fault) if !self.lasting.active_faults().contains(fault) => {
+            FaultEvent::Began(fault) => {
+                self.closed.push(FaultPeriod { fault: fault.clone(), from: now, to: now })
+            }
+            FaultEvent::Ended(fault) if !self.fault_tracker.active_faults().contains(fault) => {
                 self.close(fault, now)
             }
             // A new phase of the run begins only when fault injection is over.
@@ -72,20 +81,23 @@ impl FaultPeriods {
 
     fn close(&mut self, fault: &InjectedFault, now: Time) {
         let ended = self.open.extract_if(.., |(open, _)| open == fault);
-        self.closed.extend(ended.map(|(fault, from)| (fault, from, now)));
+        self.closed.extend(ended.map(|(fault, from)| FaultPeriod { fault, from, to: now }));
     }
 
     /// Adds the faults that were active in this outage.
     pub(crate) fn explain(self, period: ClientOutage, config: &Config) -> LongestOutage {
-        let still_open = self.open.into_iter().map(|(fault, from)| (fault, from, period.to));
+        // Each period is clipped to the outage. A fault that was active several times gets the sum of its
+        // overlaps.
+        let still_open =
+            self.open.into_iter().map(|(fault, from)| FaultPeriod { fault, from, to: period.to });
         let mut overlaps: Vec<(InjectedFault, Duration)> = Vec::new();
-        for (fault, from, to) in self.closed.into_iter().chain(still_open) {
+        for FaultPeriod { fault, from, to } in self.closed.into_iter().chain(still_open) {
             let from = from.max(period.from);
             let to = to.min(period.to);
             if from > to {
                 continue;
             }
-            match overlaps.iter_mut().find(|(known, _)| *known == fault) {
+            match overlaps.iter_mut().find(|(other, _)| *other == fault) {
                 Some((_, overlap)) => *overlap += to - from,
                 None => overlaps.push((fault, to - from)),
             }
@@ -93,6 +105,8 @@ impl FaultPeriods {
 
         overlaps.sort_by_key(|(_, overlap)| std::cmp::Reverse(*overlap));
         let mut faults: Vec<InjectedFault> = overlaps.into_iter().map(|(fault, _)| fault).collect();
+        // Continuous faults, such as loss, have no periods. They count if the outage began before fault
+        // injection ended.
         if self.healed_at.is_none_or(|healed_at| period.from < healed_at) {
             let continuous =
                 config.fault_kinds().into_iter().filter(|kind| kind.timing() == Timing::Continuous);

@@ -42,7 +42,9 @@ impl Seeds {
     /// Returns how many of the seeds belong to the shard, or how many there are if no shard is given.
     pub fn count(self, shard: Option<Shard>) -> u64 {
         let Shard { index, of } = shard.unwrap_or(Shard { index: 0, of: 1 });
-        let below = |end: u64| end / of + u64::from(end % of > index);
+        // This counts the shard's seeds in `0..end`. Each full block of `of` seeds has one, and the partial
+        // block has one if it reaches `index`.
+        let below = |end: u64| if end % of > index { end / of + 1 } else { end / of };
         below(self.to).saturating_sub(below(self.from))
     }
 }

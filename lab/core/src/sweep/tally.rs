@@ -307,6 +307,7 @@ impl Tally {
             }
         }
 
+        // The report of a whole sweep names no shard, so it leaves fewer shards than reports.
         if self.shards.len() < merged_reports && merged_reports > 1 {
             return Err("one of these is a whole sweep already, and has no other parts".into());
         }

@@ -202,6 +202,8 @@ fn missed_goals<A: Simulated>(check: &ModelCheck<A>, outcome: &SearchOutcome) ->
     let is_missed = |goal| !outcome.reached_goals.contains(&goal);
     let mut notes = Vec::new();
 
+    // A history without answers is trivially consistent. That is an error if the budget allows calls, and
+    // otherwise only a note.
     if is_missed(CALL_RETURNED) && !A::promise().is_nothing() {
         if budget.requests > 0 {
             let remedy = if outcome.is_exhausted {
@@ -221,6 +223,7 @@ fn missed_goals<A: Simulated>(check: &ModelCheck<A>, outcome: &SearchOutcome) ->
         return Err(format!("no disk was ever lost, because {why}"));
     }
 
+    // Only an exhaustive search proves that a goal is unreachable.
     for goal in check.properties.iter().filter(|property| property.is_goal && is_missed(property.name)) {
         if outcome.is_exhausted {
             return Err(format!(
@@ -302,6 +305,7 @@ fn smaller_budget(
     let mut states_visited = 0;
     while states_visited < 2 * max {
         let Budget { crashes, drops, duplicates, timers, requests, retries } = &mut budget;
+        // Each round lowers the first of these limits that is not yet zero.
         let parts = [retries, duplicates, drops, timers, crashes];
         match parts.into_iter().find(|part| **part > 0) {
             Some(part) => *part -= 1,

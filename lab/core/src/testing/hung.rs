@@ -101,7 +101,8 @@ pub(super) fn sweep(
             }
             Ok(Heartbeat::Searching) => idle_polls = 0,
             // A run that is blocked on writing its log, as to a pager, does not hang.
-            Err(RecvTimeoutError::Timeout) => idle_polls += u32::from(!step_log::is_writing()),
+            Err(RecvTimeoutError::Timeout) if step_log::is_writing() => {}
+            Err(RecvTimeoutError::Timeout) => idle_polls += 1,
             Err(RecvTimeoutError::Disconnected) => {
                 return Ok(sweeping.join().unwrap_or_else(|panic| resume_unwind(panic)));
             }

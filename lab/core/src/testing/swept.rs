@@ -397,6 +397,8 @@ impl Sweep {
         };
 
         let first = tally.undecided.iter().copied().min().unwrap_or_default();
+        // The first undecided seed runs again on its own, to learn which properties it left unchecked, and
+        // why.
         let only_first_seed =
             Options { seeds: Seeds { from: first, to: first.saturating_add(1) }, ..options.clone() };
         if let Ok((_, coverage)) = hung::sweep(self.subject, only_first_seed, self.poll_interval) {

@@ -36,8 +36,12 @@ pub(super) fn search<A: Simulated>(config: &Config, progress: SearchProgress<'_>
     let default_nodes =
         DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == config.seed % 1_000).map(|(_, nodes)| *nodes);
     let settings = config.extra();
-    let step_budget =
-        settings.search_steps.or(default_nodes.map(|_| DEFAULT_STEPS)).filter(|steps| *steps > 0)?;
+    // Unless `search.steps` is set, only the seeds of `DEFAULT_SEARCHES` search.
+    let default_steps = if default_nodes.is_some() { DEFAULT_STEPS } else { 0 };
+    let step_budget = settings.search_steps.unwrap_or(default_steps);
+    if step_budget == 0 {
+        return None;
+    }
     let memory_bytes = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY_MIB).saturating_mul(1 << 20);
 
     // The search draws its cluster and workload from a random stream of its own.

@@ -243,7 +243,7 @@ impl<A: Simulated> Setup<A> {
         // This returns a violated invariant, or else checks the clients' history.
         let safety_violation = checker.end(cluster);
         let violation = safety_violation.or_else(|| {
-            // With more Byzantine nodes than the algorithm tolerates, it owes no progress.
+            // With more Byzantine nodes than the algorithm tolerates, it need not make progress.
             if checks == Checks::Safety
                 || checker.liars.identities().len() as u32 > A::byzantine(checker.nodes).tolerated
             {

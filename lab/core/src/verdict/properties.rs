@@ -107,6 +107,7 @@ impl Properties {
                     let bare_reason = compat::parse_undecided(message);
                     Verdict::NotChecked(bare_reason.into())
                 }
+                // A history without answers is trivially consistent, so it shows nothing.
                 Some(Judged::Kept(_)) if !end.has_answers => {
                     Verdict::NotChecked("no call was answered".into())
                 }
@@ -123,6 +124,7 @@ impl Properties {
         if let Some(liveness) = end.liveness {
             self.add_liveness(&mut verdicts, liveness, why_ended_early, why_not_checked);
         }
+        // The violation comes last, so that it replaces the verdict that its property got above.
         if let Some(violation) = end.violation {
             verdicts.violate(violation);
         }
