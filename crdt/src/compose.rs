@@ -28,7 +28,9 @@
 ///
 /// let mut tasks: Causal<ObservedRemoveMap<u32, Task<char>>> = Causal::default();
 /// tasks.update(ProcessId(1), |tasks, dot| {
-///     tasks.update(7, |task| task.status.done.enable(dot).in_field(|task: &mut Task<_>| &mut task.status.done))
+///     tasks.update(7, |task| {
+///         task.status.done.enable(dot).in_field(|task: &mut Task<_>| &mut task.status.done)
+///     })
 /// })?;
 /// assert!(tasks.read().get(&7).is_some_and(|task| task.status.done.is_enabled()));
 /// # Ok::<(), synod_crdt::CrdtError>(())

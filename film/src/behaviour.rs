@@ -1,9 +1,8 @@
 //! The timeline of a behaviour of a specification: states of the whole system, and the actions between them.
 //! There is no network and no clock.
 //!
-//! A lane is one horizontal line of the timeline: each node has one, and the last is for the shared
-//! variables. An action becomes one `Kind::Action` step, followed by a `Kind::Changed` step for each other
-//! lane whose state it changed.
+//! Each node has a lane, and the last lane is for the shared variables. An action becomes one `Kind::Action`
+//! step, followed by a `Kind::Changed` step for each other lane whose state it changed.
 use serde_json::{Value, value::to_raw_value};
 use synod_telemetry::trace_file::Header;
 

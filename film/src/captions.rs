@@ -2,11 +2,6 @@
 //!
 //! A caption has a short form, such as `n1: LEADS TERM 2`. Lesson files quote that, so it must not change.
 //! Readers see whole sentences in its place wherever a step has some.
-//!
-//! Lanes number the nodes from 0, and then the clients. A node's rows are its data as the timeline draws it,
-//! such as its log. The `Interpreter` is the algorithm's own code that supplies rows and labels. A
-//! `Kind::Gap` step stands for `detail` steps that the trace omits, and the `Kind::Restated` pseudo-steps
-//! after it give the state at its end.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -55,8 +50,6 @@ impl Recording {
     pub(crate) fn add_rows(&mut self, index: usize, rows: Vec<Row>) {
         let step = self.steps[index];
         let Some(lane) = step.lane else { return };
-        // `holdings` keeps the history of all rows. It returns a sentence on an overwritten cell and one on a
-        // new cell, if there are any.
         let news = self.holdings.add(index as u32, lane, rows, step.kind == Kind::Booted);
         let node = &self.lanes[lane as usize];
         let short = match (news.overwritten, news.written) {
@@ -106,7 +99,7 @@ impl Recording {
                 // The crash itself is the next step.
                 Kind::Fault => !self.faults[&index].is_crash(),
                 Kind::Returned => {
-                    // `NOT_HERE` names a redirect to another node, which is not notable.
+                    // A redirect to another node is not notable.
                     step.packet.is_some_and(|it| name(self.packets[it as usize].name.into()) != NOT_HERE)
                 }
                 _ => false,
@@ -135,7 +128,6 @@ impl Recording {
                 _ => Moment { step: step.number, at: Some(step.at), node: lane + 1 },
             });
         }
-        // `holds_at` calls back with the index of a moment and the node's rows at that moment.
         let mut known_until = first;
         interpreter.holds_at(&moments, &mut |moment, rows| {
             let Some(&step_index) = step_indices.get(moment).filter(|step_index| **step_index > known_until)

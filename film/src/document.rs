@@ -4,9 +4,7 @@
 //! packets, the slots and changes of the nodes' rows, the captions, and the labels of requests and responses;
 //! `-1` stands for "none". A caption is its step, its short form, and its whole sentences if it has some.
 //!
-//! A step's row is its index within the range. Lanes number the nodes from 0, and then the clients. A view is
-//! a node's state with its role. `Holdings` has the nodes' data, such as logs, which the page draws as cells
-//! in slots. The `Opening` is the step that the page selects first.
+//! A step's row is its index within the range. Lanes number the nodes from 0, and then the clients.
 use std::{collections::BTreeMap, io, ops::Range};
 
 use serde::Serialize;
@@ -133,8 +131,7 @@ pub(crate) fn document(
         views: Renumbered::new(recording.views.len()),
         packets: Renumbered::new(recording.packets.len()),
     };
-    // Find each node's last view before the range. `is_end` means that the node went down, and then it has
-    // none.
+    // Find each node's last view before the range. A node that went down has none.
     let mut before = vec![None; recording.nodes as usize];
     for step in &recording.steps[..range.start] {
         match (step.lane.and_then(|lane| before.get_mut(lane as usize)), step.is_end()) {

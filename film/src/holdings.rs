@@ -1,8 +1,5 @@
 //! Follows the rows of each replica through a run: keeps each change, and finds the cells that were
 //! overwritten.
-//!
-//! A `Row` is one collection in a replica's state, such as its log, and a `Cell` is one entry of it. A lane
-//! is a node's index, from 0.
 use std::{collections::HashMap, sync::Arc};
 
 use serde_json::Value;
@@ -116,8 +113,6 @@ fn next_slots(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<S
     let can_be_replaced = |cell: &&Cell| matches!(cell.status, Status::Pending | Status::Committed);
     let mut slots = Vec::new();
     for cell in &row.cells {
-        // `has_place_of` compares the positions of two cells, and `is_same` their contents, whatever their
-        // status.
         let former = old.iter().find(|slot| slot.any().is_some_and(|it| it.has_place_of(cell)));
         let was = former.and_then(|slot| slot.cell.as_ref());
         let replaced = was.filter(can_be_replaced).filter(|was| !was.is_same(cell));
@@ -132,8 +127,7 @@ fn next_slots(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<S
         let earlier = earlier.filter(|gone| !gone.cell.is_same(cell));
         slots.push(Slot { cell: Some(cell.clone()), gone: gone.or(earlier) });
     }
-    // `row.last` is the number of a log's last entry. If the log was truncated, the entries after it stay in
-    // their slots, marked as gone.
+    // If a log was truncated, the entries after its end stay in their slots, marked as gone.
     let is_past_end = |slot: &&&Slot| row.last.is_some() && slot.any().is_some_and(|it| it.number > row.last);
     for slot in old.iter().filter(is_past_end) {
         let gone = slot.cell.as_ref().map(|was| {

@@ -3,10 +3,6 @@
 //!
 //! An interpreter is optional. Without one, the timeline reads roles and terms from the states of the nodes
 //! (`names.rs`).
-//!
-//! The timeline draws each role as a coloured band along the node's lane. A node's rows are its data, such as
-//! its log, drawn as cells. A lecture is a timeline prepared for teaching, and a gap is a range of steps that
-//! a long trace omits.
 use std::fmt::Debug;
 
 use serde::Serialize;

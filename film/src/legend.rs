@@ -1,8 +1,4 @@
 //! The part of a page's legend that depends on the run. It names only the bands and cells that the run has.
-//!
-//! A band is the bar on a node's lane that shows its role: the role's `Rank` sets its pattern, and the epoch
-//! its colour. A cell is one entry of a node's data, such as a log entry. Roles and epochs are indices into
-//! the recording's `names`.
 use std::collections::BTreeSet;
 
 use serde::Serialize;

@@ -1,8 +1,6 @@
 //! Chooses the step at which a timeline opens: the one that a reader new to the run should see first.
 //!
-//! A lecture is a timeline prepared for teaching. In a step, `lane` is the index of its node, `view` indexes
-//! the node's role and epoch afterwards, and `did` indexes its effects. A `Kind::Restated` step only repeats
-//! a state after omitted steps, so it is no change of role.
+//! A `Kind::Restated` step only repeats a state after omitted steps, so it is no change of role.
 use std::collections::HashMap;
 
 use serde_json::Value;

@@ -1,9 +1,5 @@
 //! Reads the lines of a trace file into a recording, with the same errors as every other reader of such
 //! files.
-//!
-//! A `Recording` is the run in memory, and a `Film` is the finished timeline. An optional `Interpreter` knows
-//! the algorithm's types. It supplies roles, captions and, through `holds`, each node's rows: its log or
-//! other data, drawn as cells.
 use std::io::BufRead;
 
 use serde::Deserialize;

@@ -3,8 +3,7 @@
 //! Most steps of a run repeat what others say (a heartbeat, the state of an idle follower), so that a hundred
 //! thousand of them take little memory.
 //!
-//! Values and names are interned in pools, and steps refer to them by index. A lane is the index of a node or
-//! client on the timeline.
+//! Values and names are interned in pools, and steps refer to them by index.
 use std::{
     borrow::Cow,
     collections::{BTreeMap, HashMap},
@@ -102,6 +101,7 @@ pub(crate) struct Packet {
     /// lost.
     pub sent: Option<u32>,
     pub cause: Option<u32>,
+    /// The index of the step in which the packet arrived or was lost.
     pub end: Option<u32>,
     pub delivery: Delivery,
     /// The packet of which this one is a duplicate.
@@ -117,6 +117,7 @@ pub(crate) struct View {
     pub rank: Rank,
 }
 
+/// A run in memory, from which the timeline is made.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recording {
     pub nodes: u32,

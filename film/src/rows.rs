@@ -182,6 +182,7 @@ impl Cell {
         self.text == other.text && (self.is_vote || self.of == other.of)
     }
 
+    /// Says whether two cells have the same position, whatever their contents.
     pub(crate) fn has_place_of(&self, other: &Cell) -> bool {
         (self.number, &self.name) == (other.number, &other.name)
     }

@@ -1,9 +1,7 @@
 //! Finds the sender's step for messages of runs without a network. Such a run is a list of inputs, in which
 //! packets have no numbers.
 //!
-//! A send is therefore matched to a delivery by sender, receiver and value. Lanes number the nodes from 0,
-//! and then the clients. A packet's `sent` and `end` are the indices of the steps in which it left and
-//! arrived.
+//! A send is therefore matched to a delivery by sender, receiver and value.
 use std::collections::HashMap;
 
 use crate::recording::{Delivery, Kind, NOT_HERE, Packet, Recording};

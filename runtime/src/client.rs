@@ -410,8 +410,7 @@ impl Connections {
                 }
             }
 
-            // `Reason` is the machine-readable cause in a status, whereas `reason` gives its text. A follower
-            // says `LeaderOverloaded` if the leader has refused a call that it forwarded.
+            // A follower says `LeaderOverloaded` if the leader has refused a call that it forwarded.
             let cause = Reason::of(&status);
             let is_overload = matches!(cause, Some(Reason::Overloaded | Reason::LeaderOverloaded));
             let details = status.get_details_error_info().map(|info| info.metadata).unwrap_or_default();

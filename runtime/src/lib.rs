@@ -14,8 +14,6 @@ pub use error::Error;
 pub use synod_runtime_log::LogError;
 
 mod node;
-// `Booting` is a node that has not booted yet. `LAYOUT` lists the settings that divide nodes and keys into
-// groups. `next_disk` returns the number for a replacement disk.
 pub use node::{
     Booting, EmbeddedChannels, LAYOUT, NodeOptions, RunningNode, ServeOptions, is_unused, next_disk, serve,
     serve_file, stored_first_members,

@@ -1,6 +1,5 @@
 //! Phrases of a node's log lines, errors and status that another process searches for, such as the torture
-//! test. These texts have no fields, so the node and the reader share the constants. The first members are
-//! the nodes that a cluster began with.
+//! test. These texts have no fields, so the node and the reader share the constants.
 
 /// In the line that a node logs once per boot, when it begins to serve.
 pub(crate) const LISTENS_ON: &str = " listens on ";

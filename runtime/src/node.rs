@@ -295,9 +295,6 @@ fn run(
         begins_with_all,
         encodes_field_names: unbooted.has_names(),
     };
-    // `open` checks the folder against the config, replays its log, and greets the peers. The folder's `meta`
-    // is what the node stores beside the log, such as the cluster's first members and the settings of the
-    // last boot.
     let mut data_folder = startup.open(&mut *unbooted)?;
     let mut announce_start = || started_sender.take().into_iter().for_each(|sender| _ = sender.send(()));
     let has_stored_first_members = data_folder.meta.first_members.is_some();
@@ -305,7 +302,7 @@ fn run(
         // The program that embeds this node may start its peers next.
         announce_start();
     }
-    // With `begin_with_all`, a new node waits here for its peers. `false` means that it was told to stop.
+    // With `begin_with_all`, a new node waits here for its peers, unless it is told to stop.
     if !runtime.block_on(startup.wait_for_all(
         &mut data_folder,
         live_config.get().tls.as_ref(),

@@ -4,9 +4,6 @@
 //! After the faults, the whole cluster is killed at once and started again, so that only its disks can have
 //! kept anything. Then every node must be back, calls must be answered, and every put of the *witness* must
 //! be there: that client puts each of its keys once, so no later write can hide a loss.
-//!
-//! `Local` runs the nodes as child processes, with the command in `Launch`. `Connections` has the test's gRPC
-//! channels to them.
 use std::{
     collections::BTreeMap,
     ops::Range,
@@ -205,7 +202,6 @@ pub fn run_with_extras(
         let time_limit = if report.missing.is_empty() { RECOVERY_TIMEOUT } else { RECOVERY_TIMEOUT / 30 };
         let healed = Instant::now();
         let deadline = Instant::now() + time_limit;
-        // `is_serving` says whether every client got a response after the faults.
         let (calls, is_serving) = clients.finish(deadline).await;
         report.calls = calls.calls;
         report.serves_after = is_serving.then(|| healed.elapsed());

@@ -45,8 +45,7 @@ pub fn validate<A: Conforms>(seeds: Range<u64>) {
         let (steps, events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
         has_actions |=
             events.iter().any(|event| !["Restart", "Crash", "Sync"].iter().any(|it| event["action"] == *it));
-        // `matched` is the index of the first event that the spec rejects. An event with the
-        // key `beyond` is outside what the spec covers.
+        // An event with the key `beyond` is outside what the spec covers.
         let (rejected, details) =
             match follow_with_details(&specs, spec, &run.constants, &events, &mut |_| ()) {
                 Ok((Followed::Rejected(rejected), details))

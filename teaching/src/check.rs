@@ -1,8 +1,4 @@
 //! Tests a lab by grading its reference solution, an empty solution, and its typical mistakes.
-//!
-//! A *part* is one graded check, and a solution *loses* it by failing. A `Desk` is the lab's build directory,
-//! in which solutions are built and graded. `Bodies` selects the version of the student's functions that is
-//! graded.
 use crate::{Bodies, Desk, DeskOptions, Format, Grade, Lab, Project, Result, Submission, cut::TODO_PREFIX};
 
 /// The maximum number of steps in the feedback on a typical mistake.

@@ -1,7 +1,4 @@
 //! The checkout of Synod that labs are cut from.
-//!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
-//! the student writes. In an *open* lab the student writes a whole node, in Python, Go or Rust.
 use std::{
     collections::BTreeMap,
     env, fs,

@@ -1,9 +1,4 @@
 //! The command line of `synod lab`, and the output of its subcommands.
-//!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
-//! the student writes. In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is
-//! one graded check, and the *judge* is the program that runs it. A `Desk` is the lab's build directory, in
-//! which solutions are built and graded.
 use std::{
     env,
     ffi::OsString,

@@ -3,13 +3,11 @@
 //!
 //! ```text
 //! reference   impl<S: StateMachine> Server<S> { fn on_vote(&mut self, voter: NodeId) { BODY } }
-//! given       impl<S: StateMachine> Server<S> { fn on_vote(&mut self, voter: NodeId) { yours::<fn(&mut Self, NodeId)>(3)(self, voter) } }
+//! given       impl<S: StateMachine> Server<S> { fn on_vote(&mut self, voter: NodeId) {
+//!                 yours::<fn(&mut Self, NodeId)>(3)(self, voter)
+//!             } }
 //! student     pub fn on_vote(server: &mut Server<Store>, voter: NodeId) { todo!() }
 //! ```
-//!
-//! A `Write` is the function's entry in `lab.toml`. Its `task` becomes the student's doc comment, `fixed`
-//! hides parameters and gives them constant values, and `around` is given code that wraps the call. `types`
-//! maps type parameters to concrete types.
 use std::collections::BTreeMap;
 
 use crate::{

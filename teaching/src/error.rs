@@ -1,8 +1,5 @@
 //! An error in cutting or grading a lab. A problem with a submission is not an error: it is part of the
 //! grade.
-//!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
-//! the student writes.
 use std::{
     fs, io,
     path::{Path, PathBuf},

@@ -1,8 +1,4 @@
 //! `synod lab export`: a template repository for a class to clone, and autograders for its staff.
-//!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
-//! the student writes. The rest is the *given* code, which may contain another lab's solution. In an *open*
-//! lab the student writes a whole node, in Python, Go or Rust.
 use std::{
     fs,
     path::{self, Component, Path, PathBuf},

@@ -1,8 +1,4 @@
 //! Grades as text for people, and as files for other programs.
-//!
-//! A grade has `points` out of `of`, and an entry for each *part* (graded check). A part's `story` is the
-//! feedback on its failure, and is `None` if it passed. `judged` is false if it was skipped. A grade's
-//! `problem` says why no part could be checked.
 use clap::ValueEnum;
 use serde_json::json;
 

@@ -1,6 +1,6 @@
 //! The points of a submission, and feedback for each part that it lost. `--format json` prints these types.
 //!
-//! A *part* is one check, which earns all of its points or none. `of` is the maximum number of points.
+//! A part earns all of its points or none.
 use serde::{Deserialize, Serialize};
 
 use crate::{Lab, Part, Result};

@@ -1,7 +1,4 @@
 //! Builds and checks submissions in a fresh project of the lab, in which only the student's files change.
-//!
-//! A `Desk` is such a project in a locked build directory. A *part* is one graded check, and a `Story` is the
-//! feedback on its failure.
 use std::{
     env,
     ffi::OsString,

@@ -175,10 +175,10 @@ impl Search {
         if self.entries > MAX_ENTRIES {
             return Err(format!("it has more than {MAX_ENTRIES} files: hand in {wanted} alone"));
         }
-        let usual = file_name(wanted).to_lowercase();
-        let stem = usual.split('.').next().unwrap_or_default();
+        let expected_name = file_name(wanted).to_lowercase();
+        let stem = expected_name.split('.').next().unwrap_or_default();
         let tiers: [&dyn Fn(&str) -> bool; 3] =
-            [&|name| name == usual, &|name| name.contains(stem), &|name| {
+            [&|name| name == expected_name, &|name| name.contains(stem), &|name| {
                 !["lib.rs", "lab.rs", "build.rs"].contains(&name)
             }];
         for is_of_tier in tiers {

@@ -1,7 +1,4 @@
 //! The text of a hint, and the program that gives hints in a project: its own `cargo lab`.
-//!
-//! A `Part` is one graded check of a lab, and its `holds` describes what passes it. The *given* files are
-//! those that the student is not to change.
 use crate::{Lab, Part, checkout::Files, manifests::digest};
 
 /// The folder of that program in a project.

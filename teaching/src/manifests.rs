@@ -1,7 +1,4 @@
 //! The manifests of a student's project: that of each given crate, of the judge, and of the student's own.
-//!
-//! A *given* crate is a copy of an algorithm without the functions that the student writes. The *judge* is
-//! the crate that checks them, and the *library* is the rest of Synod that both need.
 use std::hash::Hasher;
 
 use fnv::FnvHasher;

@@ -3,10 +3,6 @@
 //! A mutant must lose a part without any seed, so that its grade does not depend on the secret. The only
 //! exceptions are those that the lab's `equivalent.toml` lists. They are correct solutions, and must keep all
 //! points.
-//!
-//! A *part* is one graded check, and a solution *loses* it by failing. A *script* is a check that uses no
-//! seeds. The *secret* is an instructor's text from which hidden seeds are derived. A `Desk` is the lab's
-//! build directory, in which solutions are built and graded.
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},

@@ -3,9 +3,6 @@
 //!
 //! The labs are folders of `teaching/open/`. Their judge is a crate there. An installed `synod` has it built
 //! in. With a checkout, it is built when it is first needed, so that it fits the labs of that checkout.
-//!
-//! A *part* is one graded check, and a solution *loses* it by failing. A `Story` is the feedback on that
-//! failure. `shown` sanitises text that a submission may have influenced.
 mod language;
 mod mutants;
 mod sources;

@@ -1,8 +1,4 @@
 //! A student's project: the given crates, the judge, and the file with the student's functions.
-//!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
-//! the student writes. The rest is the *given* code. The *judge* is the crate that checks the student's
-//! functions, with one function for each graded *part*. The *library* is the copy of Synod's other crates.
 use std::{collections::BTreeSet, fs, path::Path};
 
 use synod_teaching_sources::Library;
@@ -68,7 +64,7 @@ impl Project {
         for it in &given {
             for (file, text) in &reference {
                 let Some(path) = file.strip_prefix(&format!("{}/", it.sources)) else { continue };
-                // `opened` makes private items public, because the student's functions are in another crate.
+                // Private items become public, because the student's functions are in another crate.
                 let mut text = opened(text, &lab.types).map_err(|why| lab.wrong(format!("{file}: {why}")))?;
                 if path == "lib.rs" && it.name == first.name {
                     text += "\n/// The `println!` of `src/solution.rs`.\npub use ::synod_teaching_pointer::print;\n";

@@ -1,8 +1,7 @@
 //! `cargo lab record`: stores what the reference does in a lab's generated states.
 //!
 //! Some checks of a lab run the student's functions in fixed, randomly generated states, and compare the
-//! results with this recording of the reference solution. A `Desk` is the lab's build directory, in which
-//! solutions are built and graded.
+//! results with this recording of the reference solution.
 use std::{fs, process::Command};
 
 use crate::{

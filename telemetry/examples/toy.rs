@@ -34,7 +34,6 @@ fn main() -> Result<(), Box<dyn Error>> {
     steps.iter().try_for_each(|step| trace.step(step))?;
     trace.finish()?;
 
-    // `ToyNarrator` names the spans, and groups them into traces.
     let spans = build_spans(&header, &steps, toy::ToyNarrator::default())?;
     otlp_json::write(file("trace.otlp.jsonl")?, &spans)?;
     jaeger_json::write(file("trace.jaeger.json")?, &spans)?;

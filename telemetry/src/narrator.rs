@@ -5,7 +5,7 @@
 //!
 //! * a [`TraceKey`] for the trace that the step belongs to: `election term=3 n2`;
 //! * a `LeadershipChange` for each change of role: n2 asks for votes, and later leads;
-//! * a `question`, which names the span of each request: `vote`;
+//! * a name for the span of each request: `vote`;
 //! * a `Verdict`, the reply that this span shows: `no: voted for n1`.
 //!
 //! By default, leadership changes and verdicts come from the `Note` with which the algorithm describes an

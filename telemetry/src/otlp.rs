@@ -1,9 +1,6 @@
 //! Converts the spans of a run to the OpenTelemetry SDK's `SpanData`, in batches of limited size.
 //!
 //! The spans are finished and have their ids, so they need no `Tracer`: an exporter takes them as they are.
-//!
-//! `ExportIds` maps the run's deterministic ids to fresh ones, so that two exports stay apart. `Epoch` turns
-//! virtual times into dates.
 use std::time::{Duration, UNIX_EPOCH};
 
 use opentelemetry::{

@@ -12,17 +12,14 @@ pub use node_spans::{NodeSpans, Settings};
 mod open_spans;
 mod elections;
 mod span_writer;
-// A note is the packet header with which nodes build one trace of an election together.
 mod note;
 mod span_ids;
 
-// `Headers` are a client's `tracestate` and `baggage`. `Rules` come from the `OTEL_*` environment variables.
 mod headers;
 pub use headers::Headers;
 mod variables;
 pub use variables::Rules;
 
-// A `Batch` holds spans in OTLP's protobuf.
 mod encode;
 pub use encode::Batch;
 

@@ -3,7 +3,7 @@
 //! By default, that Git writes CRLF, and turns a symbolic link into a text file that holds the link's target.
 use std::{collections::BTreeSet, fs};
 
-use crate::files::{File, fails, holds, paths, root};
+use crate::files::{File, check_repository, fails, paths, root};
 
 /// Each original, with the copy that a package needs in its own folder.
 const COPIES: [(&str, &str); 3] = [
@@ -16,7 +16,7 @@ const COPIES: [(&str, &str); 3] = [
 fn text_has_lf_on_every_system() {
     let attributes = fs::read_to_string(root().join(".gitattributes")).expect("the repository has one");
     assert!(attributes.lines().any(|line| line == "* text=auto eol=lf"));
-    holds(has_no_crlf);
+    check_repository(has_no_crlf);
     fails(has_no_crlf, "a.rs", "//! A.\r\n");
 }
 

@@ -1,17 +1,14 @@
 //! The repository's rules for its Markdown files, as tests.
-//!
-//! A rule returns what is wrong with one file. `holds` applies a rule to every file of the repository.
-//! `fails` and `passes` apply it to a made-up path and text.
 use std::{fs, path::Path};
 
 use crate::{
-    files::{File, fails, holds, passes, paths, root},
+    files::{File, check_repository, fails, passes, paths, root},
     markdown::Page,
 };
 
 #[test]
 fn snippets_that_name_their_file_stand_in_it() {
-    holds(snippets_match_their_files);
+    check_repository(snippets_match_their_files);
     let quote = |lines: &str| format!("So:\n\n```toml\n# raft/Cargo.toml\n{lines}\n```\n");
     fails(snippets_match_their_files, "docs/a.md", &quote("name = \"synod-raftt\""));
     fails(snippets_match_their_files, "docs/a.md", &quote("[lints]\n…\n[package]"));
@@ -42,7 +39,7 @@ fn snippets_match_their_files(file: &File) -> Option<String> {
 
 #[test]
 fn links_lead_to_files_and_headings() {
-    holds(links_to_what_exists);
+    check_repository(links_to_what_exists);
     for wrong in [
         "[a](docs/glossary.md)",
         "[a](/docs/glossary.md)",
@@ -141,7 +138,7 @@ fn pages_that_rust_sources_name_exist() {
         let mut pages = named.filter(|word| word.starts_with("docs/") && word.contains(".md"));
         pages.find_map(|page| Some(format!("{page}: {}", resolve_link(&top, page).err()?)))
     };
-    holds(rule);
+    check_repository(rule);
     fails(rule, "raft/src/lib.rs", "//! See `docs/nowhere.md`.");
     fails(rule, "raft/src/lib.rs", "//! See ../docs/glossary.md#nowhere.");
     passes(rule, "raft/src/lib.rs", "//! See docs/glossary.md.");
@@ -206,7 +203,7 @@ fn the_readme_is_short() {
 /// Several packages here have programs. `cargo install --git` takes one only by its name.
 #[test]
 fn what_is_to_be_installed_is_the_package_with_the_program() {
-    holds(installs_the_program);
+    check_repository(installs_the_program);
     passes(installs_the_program, "README.md", "`cargo install --locked --git URL synod-cli`");
     fails(installs_the_program, "README.md", "`cargo install --locked --git URL`");
     fails(installs_the_program, "README.md", "`cargo install --locked --git URL synod-tests`");

@@ -28,7 +28,7 @@ impl File {
 type Rule = fn(&File) -> Option<String>;
 
 /// Asserts that every text file of the repository passes the rule.
-pub(crate) fn holds(rule: Rule) {
+pub(crate) fn check_repository(rule: Rule) {
     let Some(files) = files() else { return };
     let complaints =
         files.iter().filter_map(|file| Some(format!("{}: {}", file.path, rule(file)?))).collect::<Vec<_>>();
@@ -104,9 +104,10 @@ fn only_tracked_files_are_judged() {
 #[test]
 #[ignore = "slow"]
 fn the_step_rules_names_each_module_that_needs_git() {
-    holds(|file| {
+    check_repository(|file| {
         let module = file.path.strip_prefix("tests/it/")?.strip_suffix(".rs").filter(|it| *it != "files")?;
-        let needs_git = [" files()", " paths()", " holds("].iter().any(|call| file.text.contains(call));
+        let needs_git =
+            [" files()", " paths()", " check_repository("].iter().any(|call| file.text.contains(call));
         let steps = fs::read_to_string(root().join("xtask/src/ci.rs")).expect("CI has its steps there");
         (needs_git && !steps.contains(&format!("{module}::")))
             .then(|| "add it to `rules` in xtask/src/ci.rs".into())

@@ -2,10 +2,6 @@
 //!
 //! No central test sweeps or model-checks all algorithms, because it would compile them all. So this test
 //! reads the lab crates' sources.
-//!
-//! A lab crate connects a family of algorithms to the simulator and the model checker. A sweep simulates many
-//! seeds, a scope is a configuration of the model checker, and a mutant is a planted bug that must be caught.
-//! An algorithm is explored if it can be model-checked.
 use synod_lab::{ALGORITHM_NAMES, ALGORITHMS};
 
 use crate::files::{File, files};

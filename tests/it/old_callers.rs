@@ -11,7 +11,7 @@ use synod_lab::{
     simulator::Site,
 };
 
-use crate::files::{File, fails, holds, passes};
+use crate::files::{File, check_repository, fails, passes};
 
 #[test]
 fn former_names_give_the_results_of_the_algorithm() {
@@ -51,7 +51,7 @@ fn former_functions_still_work() {
 
 #[test]
 fn every_built_in_algorithm_answers_under_the_former_names() {
-    holds(keeps_former_names);
+    check_repository(keeps_former_names);
 
     let block = "impl Simulated for A {\n    fn run_defaults() {}\n}\n";
     fails(keeps_former_names, "a/lab/src/a.rs", &format!("//! A.\n\n{block}"));

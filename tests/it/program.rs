@@ -2,8 +2,7 @@
 //!
 //! Each is a variant of Raft. `doomed` has the false invariant that no server leads a third term, and
 //! `forgetful` records a read of a value that was never written. The workload of `leaky` depends on a global
-//! counter, and that of `restless` on the process id. Exit code 1 means a violation, and 2 invalid input. In
-//! JSON, `as_told` says that a replay ended in the recorded violation.
+//! counter, and that of `restless` on the process id.
 use std::{
     fs,
     path::{Path, PathBuf},

@@ -2,9 +2,6 @@
 //!
 //! A rule looks at one file at a time and says what is wrong with it. Each is tried on a bad file too:
 //! a rule that cannot complain would hold for any repository.
-//!
-//! `holds` applies a rule to every file of the repository. `fails` and `passes` apply it to a made-up path
-//! and text. A pure crate is one that must be `no_std`, such as an algorithm.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -12,7 +9,7 @@ use std::{
 
 use crate::{
     architecture::is_pure,
-    files::{File, fails, files, holds, passes, root},
+    files::{File, check_repository, fails, files, passes, root},
 };
 
 /// Blank lines and comments do not count, so that the limit never argues against them.
@@ -20,7 +17,7 @@ const MAX_LINES_OF_CODE: usize = 500;
 
 #[test]
 fn every_crate_is_the_package_of_its_folder() {
-    holds(is_the_package_of_its_folder);
+    check_repository(is_the_package_of_its_folder);
     fails(is_the_package_of_its_folder, "raft/Cargo.toml", "[package]\nname = \"raft\"\n");
     fails(is_the_package_of_its_folder, "paxos/Cargo.toml", "[package]\nname = \"synod-raft\"\n");
     fails(is_the_package_of_its_folder, "raft/lab/Cargo.toml", "[package]\nname = \"synod-lab-raft\"\n");
@@ -44,13 +41,13 @@ fn only_the_program_is_run_by_default() {
         let is_other = file.path.ends_with("Cargo.toml") && file.path != "cli/Cargo.toml";
         (is_other && file.text.contains("\ndefault-run")).then(|| "has `default-run`".into())
     };
-    holds(rule);
+    check_repository(rule);
     fails(rule, "xtask/Cargo.toml", "[package]\ndefault-run = \"synod-xtask\"\n");
 }
 
 #[test]
 fn every_crate_takes_the_lints_of_the_workspace() {
-    holds(takes_the_lints_of_the_workspace);
+    check_repository(takes_the_lints_of_the_workspace);
     fails(takes_the_lints_of_the_workspace, "raft/Cargo.toml", "[package]\nname = \"synod-raft\"\n");
 }
 
@@ -64,7 +61,7 @@ fn takes_the_lints_of_the_workspace(file: &File) -> Option<String> {
 /// crate.
 #[test]
 fn a_crate_that_is_not_built_for_unit_tests_has_none() {
-    holds(has_no_skipped_unit_test);
+    check_repository(has_no_skipped_unit_test);
     fails(has_no_skipped_unit_test, "gossip/src/swim.rs", "//! A.\n    #[test]\n    fn a() {}\n");
     passes(has_no_skipped_unit_test, "simulator/src/queue.rs", "//! A.\n    #[test]\n    fn a() {}\n");
 }
@@ -88,7 +85,7 @@ fn has_no_skipped_unit_test(file: &File) -> Option<String> {
 /// `cargo test` leaves out.
 #[test]
 fn every_test_program_is_in_a_tier() {
-    holds(has_no_skipped_test_program);
+    check_repository(has_no_skipped_test_program);
     fails(has_no_skipped_test_program, "raft/Cargo.toml", "[[test]]\nname = 'long'\ntest = false\n");
     passes(has_no_skipped_test_program, "raft/Cargo.toml", "[[test]]\nname = 'slow'\ntest = false\n");
 }
@@ -108,7 +105,7 @@ fn has_no_skipped_test_program(file: &File) -> Option<String> {
 
 #[test]
 fn every_published_crate_can_be_found_and_has_its_licences() {
-    holds(is_fit_to_be_published);
+    check_repository(is_fit_to_be_published);
     let found = "description = \"A\"\nkeywords = [\"raft\"]\ncategories = [\"algorithms\"]\n";
     let package = |name: &str, rest: &str| format!("[package]\nname = \"{name}\"\n{rest}");
     passes(is_fit_to_be_published, "raft/Cargo.toml", &package("synod-raft", found));
@@ -141,7 +138,7 @@ fn is_fit_to_be_published(file: &File) -> Option<String> {
 
 #[test]
 fn packages_hold_the_files_that_they_include() {
-    holds(includes_only_its_own);
+    check_repository(includes_only_its_own);
     fails(includes_only_its_own, "paxos/lab/src/paxos/mod.rs", "include_str!(\"../../../scenarios/a.toml\")");
     passes(includes_only_its_own, "paxos/lab/src/paxos/mod.rs", "include_str!(\"../../README.md\")");
 }
@@ -174,7 +171,7 @@ fn every_top_level_crate_has_a_readme() {
 
 #[test]
 fn pure_crates_are_without_std() {
-    holds(is_without_std);
+    check_repository(is_without_std);
     fails(is_without_std, "raft/src/lib.rs", "//! Raft.\nextern crate alloc;\n");
     fails(is_without_std, "raft/src/lib.rs", "//! Raft.\n#![cfg_attr(feature = \"a\", no_std)]\n");
     fails(is_without_std, "raft/src/log.rs", "//! The log.\nuse std::vec::Vec;\n");
@@ -206,7 +203,7 @@ fn is_without_std(file: &File) -> Option<String> {
 
 #[test]
 fn pure_crates_name_nothing_that_differs_from_run_to_run() {
-    holds(is_deterministic);
+    check_repository(is_deterministic);
     for name in ["HashMap", "HashSet", "Instant::now", "SystemTime"] {
         fails(is_deterministic, "protocol/src/a.rs", &format!("//! A.\nlet a = {name}();\n"));
     }
@@ -224,7 +221,7 @@ fn is_deterministic(file: &File) -> Option<String> {
 
 #[test]
 fn no_file_is_a_monster() {
-    holds(is_short);
+    check_repository(is_short);
     fails(is_short, "raft/src/raft.rs", &"step();\n".repeat(MAX_LINES_OF_CODE + 1));
     passes(is_short, "raft/src/raft.rs", &"    // Why.\n    step();\n\n".repeat(MAX_LINES_OF_CODE));
 }
@@ -266,7 +263,7 @@ fn without_a_parent(files: &[File]) -> Vec<&str> {
 
 #[test]
 fn every_source_file_begins_with_its_doc() {
-    holds(begins_with_its_doc);
+    check_repository(begins_with_its_doc);
     fails(begins_with_its_doc, "raft/src/log.rs", "use alloc::vec::Vec;\n");
     fails(begins_with_its_doc, "raft/src/log.rs", "//!\n");
     passes(begins_with_its_doc, "synod/src/lib.rs", "#![doc = include_str!(\"../README.md\")]\n");
@@ -286,7 +283,7 @@ const MAY_WAIT: [&str; 2] = ["tests/child/src/lib.rs", "tests/it/tidy.rs"];
 
 #[test]
 fn only_slow_tests_are_ignored_and_none_sleeps() {
-    holds(tests_run_and_do_not_sleep);
+    check_repository(tests_run_and_do_not_sleep);
     let test = |body: &str| format!("//! Tests.\n{body}\n");
     fails(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(concat!("#[", "ignore]")));
     fails(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(concat!("#[", "ignore = \"flaky\"]")));
@@ -313,7 +310,7 @@ fn tests_run_and_do_not_sleep(file: &File) -> Option<String> {
 
 #[test]
 fn no_test_waits_for_a_child_without_a_limit() {
-    holds(starts_children_with_a_limit);
+    check_repository(starts_children_with_a_limit);
     let start = "    let output = Command::new(\"sh\").output();\n";
     for path in [
         "cli/tests/it/run.rs",
@@ -350,7 +347,7 @@ fn starts_children_with_a_limit(file: &File) -> Option<String> {
 
 #[test]
 fn no_path_of_somebodys_machine() {
-    holds(names_no_machine);
+    check_repository(names_no_machine);
     fails(names_no_machine, "docs/a.md", concat!("Look into /ho", "me/jane/synod.\n"));
     fails(names_no_machine, "docs/a.json", concat!("{\"path\":\"/Us", "ers/jane/synod\"}\n"));
     fails(names_no_machine, "scripts/a", concat!("cd /ro", "ot/synod\n"));

@@ -2,10 +2,7 @@
 //! variants.
 //!
 //! `Doomed` has the false invariant that no server leads a third term, and `Forgetful` records a read of a
-//! value that was never written. A scope is a named configuration of the checker, and its opening is a
-//! scripted start that may single out a node. A `Subject` is a table of type-erased functions for one
-//! algorithm, and `holds` replays the text of a counterexample. The closure passed to `explore` is a progress
-//! callback that never stops the search.
+//! value that was never written.
 use synod_lab::{
     Subject, check_replay,
     counterexample::replay::Until,

@@ -1,8 +1,4 @@
 //! The comparison page is up to date, and agrees with the papers.
-//!
-//! The page compares the simulated performance of replication algorithms, the contestants, and a `Side` has
-//! the measurements of one. In CRAQ (Terrace and Freedman 2009), every server of a chain answers reads. A
-//! read is dirty if its object has an uncommitted write, so that the server must ask the tail.
 use std::{fs, path::Path, sync::LazyLock, time::Duration};
 
 use synod_cli::compare::{Figures, Page, Side, busy, contestants};

@@ -4,11 +4,6 @@
 //! `Doomed` has the false invariant that no server leads a third term, and `Forgetful` records a read of a
 //! value that was never written. `Lazy` never starts an election, and `Punctual` has an invariant that fast
 //! clocks violate.
-//!
-//! A counterexample is a list of actions or, if it needs timing, a run's deviations from a fault-free one.
-//! `before` is its length before shrinking. A `Subject` is a table of type-erased functions for one
-//! algorithm. `holds` replays a file's text, and `walk` is the interactive stepper: `n` next, `b` back, `g 5`
-//! go to step 5, `1` show n1, `d` diagram, `q` quit.
 use std::{
     path::Path,
     sync::{LazyLock, atomic::AtomicBool},
@@ -115,7 +110,7 @@ fn a_counterexample_is_replayed_up_to_any_step() {
     assert_eq!((first.rows.len(), first.stopped, first.violation), (1, true, None));
     assert!(first.state.is_some_and(|state| state.contains("PreCandidate")));
     // The message begins with the leader's name, such as `n1`.
-    let leader = found.violation.story[1..2].parse().expect("the number of a node");
+    let leader = found.violation.message()[1..2].parse().expect("the number of a node");
     let steps = whole.rows.len();
     let before = at(Some(steps - 1), leader);
     let last = at(Some(steps), leader);

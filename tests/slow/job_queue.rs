@@ -1,9 +1,7 @@
 //! A state machine of one's own on `synod_raft::Server`, swept under all faults. `docs/raft.md` sends its
 //! readers here.
 //!
-//! `synod::sweep` simulates one run for each seed. `Watch` checks Raft's invariants, and `promise` checks the
-//! clients' history against a queue. After the faults, only the responses for which `takes_effect` holds
-//! count as progress.
+//! The sweep checks Raft's invariants, and the clients' history against a queue.
 use std::{collections::VecDeque, time::Duration};
 
 use serde::{Deserialize, Serialize};

@@ -1,9 +1,7 @@
 //! Runs made of compound moves reach states that single faults rarely do.
 //!
 //! A move is a group of related actions, such as firing a node's timers and then delivering only on its side
-//! of a partition. `random_walk` applies random moves to an `UntimedCluster`. Spared nodes never crash, and
-//! clients prefer the favourite, which is the leader. `Lazy` is a Raft that never starts an election.
-//! `subject.moves` returns the violation of a seed's runs of this kind, and `shrink_moves` shrinks it.
+//! of a partition.
 use std::{cell::RefCell, collections::BTreeSet};
 
 use synod_lab::{Algorithm, Simulated, Subject, counterexample::replay::Until, raft::Raft};

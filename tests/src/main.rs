@@ -6,8 +6,6 @@ use synod::{Entry, raft::Raft};
 use synod_tests::wrong::{Doomed, Forgetful, Leaky, Restless};
 
 fn main() -> ExitCode {
-    // Each entry registers an algorithm with its one-line description. `explored` adds its configurations for
-    // the model checker.
     synod::main(&[
         // Unchanged Raft is the control, which passes.
         Entry::of::<Raft>("as it is"),

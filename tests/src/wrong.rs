@@ -1,10 +1,7 @@
 //! Variants of Raft with something wrong in what surrounds it: its clients, its settings, or the properties
 //! that it is held to.
 //!
-//! Tests of failure reports need them, because the real Raft never fails. `request` generates the workload,
-//! `promise` is the consistency check of the clients' history, and `invariants` are checked after each step.
-//! `Explored` gives the model checker's configurations (scopes), each with an opening of scripted first
-//! steps.
+//! Tests of failure reports need them, because the real Raft never fails.
 use std::{
     process,
     sync::atomic::{AtomicU64, Ordering},

@@ -1,7 +1,4 @@
 //! The kinds of check that `scripts/tlc` runs with TLC.
-//!
-//! A `Model` is a TLA+ module with a cfg, and an `Edit` is a bug planted in a spec. `Reach` measures which
-//! actions and branches of the specs their models cover.
 use synod_tla::{Edit, Engine, Model, Module, Reach, SpecDir, TlaError, Verdict};
 
 /// The command of a folder's README, up to the name of the module.
@@ -48,7 +45,6 @@ impl Check<'_> {
                 let outcome = Engine::Tlc.run(specs, model)?;
                 model.compare(&outcome).map(|()| outcome.to_string())
             }
-            // `unnoticed_by` lists the properties that the bug should break, but that still hold.
             Check::Edit(_, edit) => match &edit.unnoticed_by(specs, Engine::Tlc)?[..] {
                 [] => Ok(format!("it breaks {}", edit.properties().collect::<Vec<_>>().join(", "))),
                 holding => Err(format!("it does not break {}", holding.join(", "))),
@@ -62,7 +58,6 @@ impl Check<'_> {
             }
             Check::Fixture(_) => check_with_default_cfg(specs, &self.name())?,
             Check::Reach(folder) => {
-                // `excused` has the parts that `unreached.toml` allows to stay uncovered.
                 let reach = Reach::measure(specs, folder)?;
                 reach
                     .compare()

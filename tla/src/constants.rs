@@ -104,8 +104,6 @@ fn undersized_constants(specs: &SpecDir, folder: &str) -> Vec<String> {
             );
         }
     }
-    // `breaks` names the property that a model is expected to violate, and `When::Asked` marks a model that
-    // is too slow for CI.
     let must_hold_in_ci =
         |model: &&Model| model.algorithm() == folder && model.breaks.is_none() && model.when != When::Asked;
     for model in specs.models().iter().filter(must_hold_in_ci) {

@@ -62,8 +62,7 @@ impl Edit {
             path: specs.folder().join(model.algorithm()).join("edits.toml"),
             why: format!("{}: {why}", self.what),
         };
-        // Some models are meant to violate a property, which their `breaks` names. `model.cfg` is the name of
-        // the model.
+        // Some models are meant to violate a property.
         if model.breaks.is_some() {
             return Err(bad(format!("{} breaks without the edit, too; name a model that holds", model.cfg)));
         }

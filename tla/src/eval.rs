@@ -122,8 +122,6 @@ impl<'a> Evaluator<'a> {
 
     /// Returns the index of the action in which the last evaluation stopped.
     pub(crate) fn failed_action(&self) -> Option<usize> {
-        // `sites` lists all uses of actions in the spec, and `entered` has the indices of those that the
-        // evaluation went through.
         actions::innermost(&self.machine.entered, &self.compiler.sites)
     }
 }

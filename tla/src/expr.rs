@@ -274,6 +274,7 @@ pub(crate) struct Operator {
 pub(crate) struct Label {
     /// The index in the translation's list of actions.
     pub(crate) action: usize,
+    /// Whether the action is the call of a definition, and not an unnamed disjunct.
     pub(crate) is_named: bool,
     /// The arguments of the call, or `None` if one of them is an operator or has no translation.
     pub(crate) arguments: Option<Vec<Expr>>,

@@ -5,9 +5,8 @@
 //! comes to the same verdict by negated reachability: the invariant `TraceNotAccepted` is violated exactly if
 //! the trace is accepted.
 //!
-//! To follow a trace means to validate it. An event is a JSON object with an `action` and a `node`, and
-//! optionally the message `m` that it handles and the node's recorded state `post`. The pseudo-action
-//! `Receive` only checks that `m` was sent.
+//! An event is a JSON object with an `action` and a `node`, and optionally the message `m` that it handles
+//! and the node's recorded state `post`. The pseudo-action `Receive` only checks that `m` was sent.
 use std::{collections::HashMap, sync::mpsc::channel, thread};
 
 use serde_json::{Value as Json, json};

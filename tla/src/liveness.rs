@@ -29,6 +29,7 @@ pub(crate) struct Graph {
     pub initial: usize,
     /// The edges `starts[s]..starts[s + 1]` leave state `s`.
     pub starts: Vec<usize>,
+    /// The target state of each edge.
     pub targets: Vec<u32>,
 }
 
@@ -125,7 +126,6 @@ fn search<B: Budget>(
     if !wants_cycle {
         return Ok(None);
     }
-    // `entry` is the index in the tree of the component's node that is nearest to an initial state.
     let Some((entry, component)) = components::nearest_fair(&product, &bfs_tree, meter)? else {
         return Ok(None);
     };

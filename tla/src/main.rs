@@ -1,9 +1,5 @@
 //! Runs the checks that the tests leave to TLC. `scripts/tlc` starts this program in the root of the
 //! checkout, and explains its options. It reads the specs from `tla/`, so an edited spec needs no new build.
-//!
-//! A check is a model with its expected result, a planted bug (`Edit`), the coverage of a folder's specs
-//! (`Reach`), or a module from a README or a test fixture. A model's `when` says who checks it: the tests
-//! (`Test`), this program by default (`Ci`), or `--longest` (`Asked`).
 use std::{
     env,
     path::Path,
@@ -122,7 +118,7 @@ fn is_smallest_of_its_module(model: &Model, all: &[Check<'_>]) -> bool {
     });
     models
         .filter(|other| other.module() == model.module() && other.when == When::Ci)
-        // `distinct` is the expected number of states, which a model that must fail does not have.
+        // A model that must fail has no expected number of states.
         .filter(|other| other.distinct.is_some_and(|states| states <= SMALL_STATES))
         .min_by_key(|other| other.distinct)
         .is_some_and(|smallest| smallest.cfg == model.cfg)

@@ -1,7 +1,4 @@
 //! Checks the mutants of a spec with its models. Only a violated property catches a mutant.
-//!
-//! A mutant is the spec with one small edit of a definition, and a model is a module with a cfg. Work is the
-//! search's deterministic count of evaluation steps.
 use std::{
     collections::BTreeMap,
     path::Path,
@@ -134,8 +131,6 @@ impl Mutation {
                 let translated = parsed.read(module).and_then(|()| parsed.translate(module))?;
                 search(&translated, checks_deadlock, limits).map(|report| (translated, report))
             });
-            // A `SpecError` is a mistake in the spec (`is_invalid`), or else a construct that the built-in
-            // engine does not support.
             let (translated, report) = checked.map_err(|why| match why {
                 Unfinished::SpecError(it, _) if it.is_invalid => it.error(TLC_NOT_TRIED),
                 Unfinished::SpecError(it, _) => {

@@ -7,9 +7,6 @@
 //!
 //! An action counts as taken if all its conjuncts were true once. A disjunct or a branch is taken if it was
 //! true once when TLC came to it, which is after the conjuncts before it.
-//!
-//! `SpecDir` has a folder for each algorithm. A `Model` names a cfg there with its expected result, and a
-//! `Module` is a parsed `.tla` file.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -55,8 +52,7 @@ impl Reach {
     /// Returns the models to explore, the smallest first: those that must hold, that CI checks, and that have
     /// at most 10,000 states.
     pub fn models<'a>(specs: &'a SpecDir, folder: &str) -> Vec<&'a Model> {
-        // `algorithm` is the folder of a model. Only a model that must hold has an expected number of
-        // `distinct` states.
+        // Only a model that must hold has an expected number of states.
         let is_eligible = |model: &&Model| {
             let runs_only_on_request = model.when == When::Asked;
             model.algorithm() == folder

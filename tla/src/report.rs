@@ -243,7 +243,6 @@ impl Report {
     /// `verdicts` has only the properties that the engine left undecided, or found violated besides the
     /// first.
     pub(crate) fn assign_verdicts(&mut self, cfg: &str) {
-        // `undecided` is the reason why the properties that are not violated have no verdict, if that is so.
         let (violated, undecided) = match (&self.outcome.verdict, &self.all_violated) {
             (Verdict::Holds, _) if self.outcome.distinct == 0 => {
                 (Vec::new(), Some("the model has no state".into()))

@@ -284,8 +284,6 @@ impl<'a> Search<'_, 'a> {
     /// records its edges.
     fn merge_chunk(&mut self, chunk: ChunkResult) {
         let mut states = self.shared.states.write().unwrap_or_else(PoisonError::into_inner);
-        // `chunk.new` has the successors that were unknown before this batch, and `origins` the hash and
-        // first predecessor of each.
         let len_if_all_new = states.len() + chunk.new.len();
         let find_or_add = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
             let row = chunk.new.get(index);
@@ -333,8 +331,6 @@ impl<'a> Search<'_, 'a> {
     /// Checks liveness when all states are known and safe.
     fn check_liveness_and_report(&mut self) -> Result<Report, Cause> {
         let model = self.shared.model;
-        // `liveness` adds each violated property to this list, with its counterexample: a lasso, which is a
-        // path that ends in a loop.
         let mut violated = Vec::new();
         let undecided_verdicts = match self.liveness(&mut violated) {
             // A limit was reached after a violation was found. The violation stands, and the remaining

@@ -1,8 +1,4 @@
 //! The directory of specs, either in a checkout or unpacked from the program itself.
-//!
-//! Each `Model` is an entry of an `expected.toml`: the name of a cfg, such as `raft/MCRaft.small`, with its
-//! expected result. To check one, `SpecDir` turns it into a `Module`, which has the paths of its `.tla` and
-//! `.cfg` files. Cfgs may be in the subfolder `MODELS`.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs, io,

@@ -170,8 +170,7 @@ impl SpecTest {
                 // were then not compared.
                 Ok(coverage) => Ok(system.with_unobserved_variables(coverage)),
                 Err(Halt::Error(error)) => Err(error),
-                // The code has departed from the model. `mismatch` shrinks the failing path, and describes
-                // it.
+                // The code has departed from the model.
                 Err(Halt::Deviation(deviation)) => Err(TestError::Mismatch(walk.mismatch(deviation)?.into())),
             }
         })
@@ -205,8 +204,7 @@ impl SpecTest {
     ) -> Result<T, TestError> {
         let module = Module::find(&self.tla, self.cfg.as_deref())?;
         with_a_deep_stack(&module.tla, || {
-            // The spec is translated as for a model check. The `Store` interns the values of the graph's
-            // states.
+            // The spec is translated as for a model check.
             let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
             if let Some(at) = &model.draws_at {
                 return Err(at

@@ -251,8 +251,7 @@ impl<'a> Codec<'a> {
     }
 
     fn cache(&mut self, number: u32, value: &Value) {
-        // Only a value on the heap has this cell. `node_bytes` is the size of its allocation, without nested
-        // values.
+        // Only a value on the heap has this cell.
         let Some(stored_as) = value.stored_as() else { return };
         stored_as.set(Some(number));
         self.cached_bytes += value.node_bytes() + 2 * ENTRY_BYTES;

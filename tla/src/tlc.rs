@@ -124,8 +124,7 @@ fn run_once(
     let output = output.map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
     let text = String::from_utf8_lossy(&output.stdout)
         .replace(&*cfg_copy.to_string_lossy(), &module.cfg.to_string_lossy());
-    // `read` parses TLC's output. The closure maps TLC's description of a violated property to its name in
-    // the cfg.
+    // TLC describes a violated property, but the report needs its name in the cfg.
     match read(&text, &|reported| property::name_of(reported, &cfg, folder)) {
         Ok(report) => Ok(Ok((report, text))),
         // TLC printed no message at all, so Java could not start it.

@@ -1,8 +1,4 @@
 //! A cluster under the debugger's clock, which turns commands into actions.
-//!
-//! A command is the user's input, such as `step`. An action is one JSON line of a replay file, such as a
-//! delivery or a crash. Each action adds steps to the trace, which the `FilmBuilder` records for the
-//! timeline. A caption is the timeline's sentence about a notable step.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
@@ -327,10 +323,10 @@ impl Run {
                 &json!({ "request": { "client": client, "via": via, "request": request, "arrives": true } }),
             );
         }
-        let typed = typed_request(self.subject, client, via, text).map_err(|examples| {
+        let lines = typed_request(self.subject, client, via, text).map_err(|examples| {
             format!("“{text}” is not a request of {}; examples: {examples}", self.subject.name)
         })?;
-        typed.iter().try_for_each(|line| self.act(&serde_json::from_str(&line.json).unwrap_or_default()))
+        lines.iter().try_for_each(|line| self.act(&serde_json::from_str(&line.json).unwrap_or_default()))
     }
 
     fn is_cut(&self, one: NodeId, other: NodeId) -> bool {

@@ -148,16 +148,17 @@ impl Session {
         let events = self.run.events.len();
         let steps = self.run.steps;
         let skipped = self.run.clock.skipped;
-        let is_typed = matches!(command, Command::Ask(..));
+        let is_request = matches!(command, Command::Ask(..));
         let is_timer = matches!(command, Command::Fire(..));
         self.run.execute(command)?;
         // Some checkers need each value to be written once. A request that breaks this is the user's mistake,
         // and not the algorithm's.
-        if let Some(unfit) = self.run.cluster.violation().filter(|it| is_typed && it.property == NO_HISTORY) {
+        if let Some(unfit) = self.run.cluster.violation().filter(|it| is_request && it.property == NO_HISTORY)
+        {
             self.start_again(self.commands());
             return Err(format!(
                 "write another value, because this request cannot be checked: {}",
-                unfit.story
+                unfit.message()
             ));
         }
         if text == "step" && self.run.notable() == notable {

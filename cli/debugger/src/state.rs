@@ -1,6 +1,4 @@
 //! Answers the page's requests for a session's state, its timeline and its exports.
-//!
-//! A `Film` is the data of the HTML timeline, which the run's `film_builder` records step by step.
 use serde_json::{Value as Json, json};
 use synod_film::Film;
 use synod_lab_core::stage::{in_words, settings, typed_request};

@@ -1,9 +1,8 @@
 //! Turns the number of a step in a timeline into the actions that lead to it, so that the debugger can go on
 //! from there.
 //!
-//! A step is a line of the trace. An action is a delivery, timeout, request or fault, and causes a few steps.
-//! A list of actions is cut after the one that causes the step. A timed run has no actions, so its first
-//! steps are converted.
+//! An action causes a few steps. A list of actions is cut after the one that causes the step. A timed run has
+//! no actions, so its first steps are converted.
 use synod_lab_core::{Counterexample, Subject, counterexample::Schedule, stage::AutoSteps};
 
 use crate::MAX_ACTIONS;

@@ -321,6 +321,6 @@ fn is_plain_name(name: &str) -> bool {
         && name.chars().all(|it| it.is_alphanumeric() || "-_.".contains(it))
 }
 
-fn ensure(holds: bool, otherwise: &str) -> Result<(), String> {
-    if holds { Ok(()) } else { Err(otherwise.to_owned()) }
+fn ensure(condition: bool, otherwise: &str) -> Result<(), String> {
+    if condition { Ok(()) } else { Err(otherwise.to_owned()) }
 }

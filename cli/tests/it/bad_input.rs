@@ -1,7 +1,4 @@
 //! Bad input: a clear message, exit code 2 or 10, and nothing half-written.
-//!
-//! `exits` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 1
-//! for a violation, 10 for a failure of the environment.
 use std::{
     fs::{self, File},
     io::BufReader,

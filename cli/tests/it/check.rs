@@ -1,11 +1,4 @@
 //! `synod check`: what it prints, refuses and serves. (Exact numbers of states are pinned in the lab crates.)
-//!
-//! The command is the model checker. A scope is a named starting state with bounds, and its budget limits the
-//! crashes, timeouts and so on along one path. `lines_labelled` picks the line of the output that starts with
-//! a label.
-//!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
-//! for success, 2 for bad input, 3 for no verdict.
 use std::{
     io::{Read, Write},
     net::{TcpListener, TcpStream},

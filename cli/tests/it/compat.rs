@@ -1,11 +1,7 @@
 //! The counterexamples, sweep reports, traces and histories of version 0.1.0 stay readable, with the same
 //! results.
 //!
-//! The files are in `tests/compat`. A tally is the JSON report of one shard of a sweep over seeds. In the
-//! JSON of a replay, `as_told` means that it ended as the file records.
-//!
-//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 1
-//! for a violation.
+//! The files are in `tests/compat`.
 use std::path::PathBuf;
 
 use insta::assert_snapshot;

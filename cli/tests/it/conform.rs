@@ -1,8 +1,5 @@
 //! `synod conform`: what it says and returns for runs that conform, that do not, and that had more faults
 //! than their algorithm tolerates.
-//!
-//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 1
-//! for a violation, 3 for no verdict.
 use insta::assert_snapshot;
 
 use crate::{copy, exits, fails, folder, own, prints, read_file, report, synod, write_file};

@@ -1,7 +1,4 @@
 //! Models weaker than linearizability, tested end to end.
-//!
-//! `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for
-//! success, 1 for a violation, 2 for bad input, 3 for no verdict.
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;

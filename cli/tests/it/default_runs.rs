@@ -1,7 +1,6 @@
 //! Without flags, `synod run ALGORITHM` shows what is characteristic of that algorithm.
 //!
-//! The tests search the summary of events that the run prints; in their names, “tells” means that the summary
-//! reports something. `again` extracts the printed command that repeats the run.
+//! The tests search the summary of events that the run prints.
 use std::collections::BTreeMap;
 
 use crate::{again, exits, folder, has, has_all, prints, read_file};

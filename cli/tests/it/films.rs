@@ -1,10 +1,4 @@
 //! Timelines and diagrams of runs, counterexamples and replays.
-//!
-//! A film is the HTML timeline that `--html` writes, a picture is the diagram of `--svg`, and a verb is a
-//! subcommand.
-//!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
-//! for success, 1 for a violation, 2 for bad input.
 use std::{fs, path::Path};
 
 use insta::assert_snapshot;

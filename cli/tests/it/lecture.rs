@@ -1,10 +1,4 @@
 //! `synod run --lecture`, and continuing from its timeline in the debugger.
-//!
-//! A lecture is an algorithm's small, fixed demonstration run, and its film is the HTML timeline. The story
-//! is the list of events that the run prints, and a caption is the timeline's sentence about one step.
-//! `again` extracts the printed command that repeats a run.
-//!
-//! `stderr_of` runs a `synod` command line and asserts the exit code that follows it.
 use std::fs;
 
 use insta::assert_snapshot;

@@ -1,7 +1,4 @@
 //! Where the timeline of a lecture opens, and what its legend names.
-//!
-//! A lecture is an algorithm's small, fixed demonstration run, and its film is the HTML timeline. The
-//! timeline draws each node's role as a band, and its data as rows of cells.
 use serde_json::{Value, json};
 
 use crate::{film_data, folder, read_file, synod};

@@ -1,8 +1,4 @@
 //! Recorded histories, tested end to end.
-//!
-//! `exits`, `prints`, `fails` and `output_of` run a `synod` command line and assert the exit code that
-//! follows it: 0 for success, 1 for a violation, 2 for bad input, 3 for no verdict, 10 for a failure of the
-//! environment.
 use std::{fs, io::Write};
 
 use insta::assert_snapshot;

@@ -16,7 +16,7 @@ mod outages;
 mod settings;
 mod recordings;
 mod measure;
-mod typed;
+mod printed_commands;
 mod options;
 mod lin;
 mod lin_keys;

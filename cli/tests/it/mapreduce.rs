@@ -1,7 +1,4 @@
 //! `synod mapreduce`: jobs on files, with workers that are processes of `synod` itself.
-//!
-//! `exits` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for
-//! success, 2 for bad input, 10 for a failure of the environment.
 use std::fs;
 
 use insta::assert_snapshot;

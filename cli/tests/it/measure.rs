@@ -1,7 +1,4 @@
 //! `synod measure`: its formats, its independence of threads, and its reports of violations and bad input.
-//!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
-//! for success, 1 for a violation, 2 for bad input.
 use insta::assert_snapshot;
 use serde_json::Value;
 

@@ -1,7 +1,4 @@
 //! `synod new`: what it writes, and what it refuses. The tests of the crate `synod` run the project itself.
-//!
-//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 2
-//! for bad input.
 use std::{collections::BTreeSet, fs, path::Path};
 
 use insta::assert_snapshot;

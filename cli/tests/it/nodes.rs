@@ -235,18 +235,18 @@ fn the_dashboard_shows_metrics_that_a_node_has() {
 #[ignore = "slow"]
 fn a_recorded_torture_makes_a_film_and_conforms() {
     let folder = folder("nodes-torture");
-    let holds = |line: &str| prints(&folder, line, 0);
-    let report = holds(
+    let succeeds = |line: &str| prints(&folder, line, 0);
+    let report = succeeds(
         "torture raft --for 6s --nodes 3 --clients 2 --rate 20 --faults crash,pause --tls --record run",
     );
     assert!(report.contains("✓ durability") && report.contains("✓ linearizability"), "{report}");
     let trace = read_file(&folder, "run/trace.jsonl");
     assert!(trace.matches("\"crashed\"").count() >= 3);
     keeps_the_contract(&folder.join("run/trace.jsonl"));
-    holds("trace run/trace.jsonl --html film.html");
-    holds("lin synod-out/raft-torture-1/history.jsonl");
+    succeeds("trace run/trace.jsonl --html film.html");
+    succeeds("lin synod-out/raft-torture-1/history.jsonl");
     if cfg!(feature = "spec") {
-        holds("conform run/trace.jsonl");
+        succeeds("conform run/trace.jsonl");
         write_file(&folder, "listing.jsonl", trace.replace("{\"get\":{", "{\"list\":{"));
         fails(&folder, "conform listing.jsonl", 10, "lists keys");
     }

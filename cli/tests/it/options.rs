@@ -1,11 +1,5 @@
 //! Checks that the options of `synod run` and `synod sweep` take effect, and that findings are reported even
 //! when something else fails.
-//!
-//! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard`
-//! of it. A scenario is a TOML file whose rules inject faults; `at = "50%"` is a share of the run's duration.
-//!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
-//! for success, 1 for a violation, 2 for bad input, 3 for no verdict.
 use std::fs;
 
 use insta::assert_snapshot;

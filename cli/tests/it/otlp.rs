@@ -1,8 +1,4 @@
 //! `synod run --otlp`: what a collector gets, and what the program reports.
-//!
-//! `SHORT` is the command line of a short Raft run. The summary that it prints lists elections as
-//! `TIME NODE leads term N, …` followed by the voters. The export has overview traces of main events such as
-//! elections, and separate traces of messages.
 use std::{
     collections::BTreeSet,
     io::{BufRead, BufReader, Read, Write},

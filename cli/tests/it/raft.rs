@@ -1,7 +1,4 @@
 //! These tests use Raft's leases and settings from the command line, as `docs/raft.md` describes them.
-//!
-//! `prints` runs a `synod` command line and asserts the exit code that follows it: 0 for success, 1 for a
-//! violation, 2 for bad input.
 use insta::assert_snapshot;
 
 use crate::{folder, has, prints, stdout, synod, usage_error};

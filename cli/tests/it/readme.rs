@@ -20,8 +20,7 @@ fn the_model_checks_print_what_is_shown_and_commit_an_entry() {
     for heading in [FAULT_INJECTION, LAB, CLUSTER] {
         rest = rest.replace(&section(heading), "");
     }
-    // The three removed sections have their own tests below. `mistakes` runs the other commands, and lists
-    // those whose output differs.
+    // The three removed sections have their own tests below.
     let mistakes = mistakes(&folder("readme"), &rest);
     assert!(mistakes.is_empty(), "\n{}", mistakes.join("\n\n"));
     let line = |start| rest.lines().find(|line| line.trim().starts_with(start)).expect(start);

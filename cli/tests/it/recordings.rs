@@ -1,8 +1,6 @@
 //! The debugger and `synod replay` notice a run that other code has made.
 //!
-//! A replay file ends with a `recording`, a fingerprint of the run: `code` names the crate that made it,
-//! `steps` has two hash characters for each step, and `whole` is a hash for runs too long for that. An HTML
-//! timeline (a film) embeds such a replay file as its origin. The tests tamper with the fingerprint.
+//! The tests tamper with the fingerprint at the end of a replay file, which an HTML timeline embeds too.
 use std::path::Path;
 
 use insta::assert_snapshot;

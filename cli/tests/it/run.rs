@@ -1,8 +1,4 @@
 //! What a run prints and writes.
-//!
-//! `SHORT` is `run raft --seed 7 --ops 150 --sim-time 4s`. `report` runs a command with `--json`, and `again`
-//! extracts the printed command that repeats a run. With `--swarm`, the seed also chooses the cluster,
-//! workload and faults. A long trace keeps only excerpts, with `left_out` lines in the gaps.
 use std::{fs, mem::discriminant, path::Path};
 
 use insta::assert_snapshot;

@@ -1,11 +1,4 @@
 //! A setting gives the same run whether it comes from a flag, `--set`, `measure --over` or a scenario file.
-//!
-//! The setting `safety` is the duration of the phase with faults. After it the simulator heals the faults,
-//! and `liveness.operations` calls must then succeed within `liveness.within`. `report` runs a command with
-//! `--json`.
-//!
-//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 2
-//! for bad input, 3 for no verdict.
 use std::path::Path;
 
 use insta::assert_snapshot;

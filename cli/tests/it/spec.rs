@@ -1,11 +1,4 @@
 //! `synod spec`: which specs and models it takes, and how it prints a counterexample.
-//!
-//! A model is a TLA+ module with a cfg, and `expected.toml` lists the expected result of each. A witness
-//! (`wit_*`) is a model whose invariant is meant to fail, which proves that a state is reachable. `own`
-//! resolves a path from this crate's folder.
-//!
-//! `exits`, `prints`, `output_of` and `stderr_of` run a `synod` command line and assert the exit code that
-//! follows it: 0 for success, 1 for a violation, 2 for bad input.
 use std::{fs, path::Path};
 
 use insta::assert_snapshot;

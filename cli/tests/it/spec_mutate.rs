@@ -1,9 +1,4 @@
 //! `synod spec My.tla --mutate` counts a mutant as caught only if a property breaks.
-//!
-//! A mutant is the spec with one small edit, named `Action: before --> after`. `M.harmless.toml` lists
-//! mutants that are expected to survive; an entry is stale if its mutant is missing or caught. A witness
-//! (`wit_*`) is a model whose invariant is meant to fail, which proves that a state is reachable.
-//! `model(folder, modules, cfg)` writes the files.
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 

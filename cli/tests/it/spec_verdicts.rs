@@ -1,7 +1,4 @@
 //! `synod spec My.tla` says what it checked, and never "holds" of what it did not.
-//!
-//! `exits`, `prints` and `says` run a `synod` command line and assert the exit code that follows it: 0 for
-//! success, 1 for a violation, 3 for no verdict.
 use std::{fs, path::PathBuf};
 
 use insta::assert_snapshot;

@@ -1,11 +1,5 @@
 //! `synod sweep` and `synod doctor`: what they print and write, and what is refused. (What becomes of a
 //! violation is tested in the crate `tests`, with bugs that no algorithm here has.)
-//!
-//! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard`
-//! of it. The tally's `sometimes` has the coverage counters of named situations.
-//!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
-//! for success, 2 for bad input.
 use std::fs;
 
 use insta::assert_snapshot;

@@ -1,7 +1,4 @@
 //! The messages and exit codes for the mistakes of a new user.
-//!
-//! A verb is a subcommand, and `SHORT` is the command line of a short Raft run. Exit code 2 is a usage error,
-//! 10 a failure of the environment and 130 an interrupt.
 use std::{
     fs::{self, File},
     io,

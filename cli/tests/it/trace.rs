@@ -1,7 +1,4 @@
 //! `synod trace`: what happened before what in a recorded run.
-//!
-//! `SHORT` is the command line of a short Raft run. A step is one line of its trace, and its `place` is the
-//! node or client where it happened.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;

@@ -1,7 +1,4 @@
 //! Histories of transactions, tested end to end.
-//!
-//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 1
-//! for a violation.
 use insta::assert_snapshot;
 use serde_json::json;
 

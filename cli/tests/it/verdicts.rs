@@ -1,8 +1,7 @@
 //! Each property has a verdict of its own in `run`, `sweep`, `check` and timelines.
 //!
-//! A verdict is `holds`, `violated` or `not-checked`. The last applies if the run broke an assumption of the
-//! property, or never exercised it. Several invariants of Chord, for example, assume that no message is lost.
-//! `report` runs a command with `--json`, and `lines_labelled` picks the lines that start with a word.
+//! A property is not checked if the run broke one of its assumptions, or never exercised it. Several
+//! invariants of Chord, for example, assume that no message is lost.
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_tests_child::lines_labelled;

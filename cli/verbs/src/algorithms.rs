@@ -1,7 +1,4 @@
 //! The algorithms that this program knows: those of this repository, or those that a user's `main` names.
-//!
-//! An `Entry` has the type-erased functions with which the subcommands run one algorithm. A `Listing` is the
-//! entry of a built-in algorithm, with metadata such as its aliases.
 use std::sync::OnceLock;
 
 use synod_lab_core::{Entry, Listing};

@@ -1,8 +1,6 @@
 //! `--html` and `--svg`: the HTML timeline (film) and the sequence diagram of a run. See `docs/stage.md`.
 //!
-//! `Shown` says how many steps of a trace a file shows. A film's origin is an embedded replay file, from
-//! which `synod play` repeats the run. `node` is the nodes' configuration, and `run.promise` the verdict on
-//! the clients' history.
+//! A timeline embeds a replay file, from which `synod play` repeats the run.
 use std::{
     fs::{self, File},
     io::{self, BufRead, BufWriter, Read, Write},
@@ -107,7 +105,7 @@ fn with_verdict(film: Film, trace: impl BufRead) -> Film {
 fn begins_alike(subject: &Subject, run: &Counterexample, trace: impl BufRead) -> bool {
     let mut buffer = vec![0; COMPARED_BYTES];
     let mut rest = &mut buffer[..];
-    // `stage` replays the run and writes its trace into the buffer. It stops when the buffer is full.
+    // The replay stops when the buffer is full.
     (subject.stage)(run, &Default::default(), &mut rest);
     let written = COMPARED_BYTES - rest.len();
     let lines = buffer[..written].split_inclusive(|byte| *byte == b'\n');

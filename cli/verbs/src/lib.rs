@@ -130,17 +130,15 @@ fn execute(arguments: Vec<OsString>, version: &'static str) -> Exit {
         return Exit::Usage;
     }
     #[cfg(feature = "algorithms")]
-    let typed = match commands::mapreduce::typed(arguments.into_iter()) {
-        Ok(typed) => typed,
+    let arguments = match commands::mapreduce::translate_options(arguments.into_iter()) {
+        Ok(translated) => translated,
         Err(what) => {
             eprintln!("error: {what}");
             return Exit::Usage;
         }
     };
-    #[cfg(not(feature = "algorithms"))]
-    let typed = arguments;
     let mut command = command().version(version);
-    let parsed = command.try_get_matches_from_mut(typed);
+    let parsed = command.try_get_matches_from_mut(arguments);
     let cli = match parsed.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(mut parse_error) => {

@@ -1,8 +1,7 @@
 //! `synod lin`: checks recorded histories.
 //!
 //! A file holds single operations, which are checked for linearizability or a weaker model, or transactions,
-//! which are checked for an isolation level. It gets a `Judgement` (the result) or a `Refusal` (why it was
-//! not checked). A `Tally` counts its calls by outcome.
+//! which are checked for an isolation level.
 mod compat;
 pub(crate) mod consistency;
 mod details;

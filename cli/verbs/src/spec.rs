@@ -91,7 +91,7 @@ pub(crate) struct SpecArgs {
 
     /// Print the counterexamples of wit_… and bug_… models too, state by state
     #[arg(long = "counterexample", visible_alias = "story")]
-    pub story: bool,
+    pub counterexample: bool,
 
     /// Also write the counterexample as a self-contained HTML timeline (docs/stage.md)
     #[arg(long, value_name = "FILE")]
@@ -103,7 +103,7 @@ pub(crate) struct SpecArgs {
 
     /// Make small wrong edits of the actions, one at a time, and list those that break no property. Exit code
     /// 1: there is such an edit, and no My.harmless.toml excuses it (docs/specs.md)
-    #[arg(long, conflicts_with_all = ["engine", "story", "html", "svg"])]
+    #[arg(long, conflicts_with_all = ["engine", "counterexample", "html", "svg"])]
     pub mutate: bool,
 
     /// With --mutate: time limit for each mutant, with all its models
@@ -175,9 +175,10 @@ pub(crate) fn spec(_: &SpecArgs) -> Result<Exit, Failure> {
 /// Names the command that runs the same arguments in a build with the engine.
 #[cfg(not(feature = "spec"))]
 pub(crate) fn without_engine() -> Failure {
-    let typed: Vec<String> = std::env::args().skip(1).map(|text| shell_quote(&text).into_owned()).collect();
+    let arguments: Vec<String> =
+        std::env::args().skip(1).map(|text| shell_quote(&text).into_owned()).collect();
     Failure::environment(anyhow::anyhow!(
         "this program was built without a TLA+ engine; in a checkout of synod:\n  cargo run -- {}",
-        typed.join(" ")
+        arguments.join(" ")
     ))
 }

@@ -110,8 +110,9 @@ pub(super) fn contents(diagram: &Diagram<'_>, range: Range<usize>, footer: &Foot
         notes.filter(|(_, note)| !note.ends_with('.')).for_each(|(_, note)| note.push('.'));
     }
     // The first line of a violation says what is wrong. The others draw it for a terminal.
-    let headline =
-        footer.violation.map(|it| format!("✗ {}: {}", it.property, it.story.lines().next().unwrap_or("")));
+    let headline = footer
+        .violation
+        .map(|it| format!("✗ {}: {}", it.property, it.message().lines().next().unwrap_or("")));
     let hidden = (!hidden.is_empty())
         .then(|| format!("Some messages are left out: {}.", Vec::from_iter(hidden).join(", ")));
     let remarks = hidden.into_iter().chain(footer.left_out.clone()).map(|text| (Ink::Quiet, text));
@@ -322,7 +323,7 @@ impl<'a> Run<'a> {
             _ if is_unexplained && self.is_down(to, step) => Delivery::Down,
             delivery => delivery,
         };
-        let usual = match snapshots.look(packet.name) {
+        let base_style = match snapshots.look(packet.name) {
             _ if from.max(to) >= *nodes => Ink::Client,
             Look::Marker => Ink::Snapshot,
             Look::Faint => Ink::Quiet,
@@ -332,9 +333,9 @@ impl<'a> Run<'a> {
             snapshots.lines.iter().any(|line| line.messages.contains(&step)) && from.max(to) < *nodes;
         let (ink, fate) = match delivery {
             Delivery::Arrived | Delivery::Late if is_kept => (Ink::Kept, "in flight".to_owned()),
-            Delivery::Arrived if packet.twin_of.is_some() => (usual, "duplicate".to_owned()),
-            Delivery::Arrived => (usual, String::new()),
-            Delivery::Late => (usual, "late".to_owned()),
+            Delivery::Arrived if packet.twin_of.is_some() => (base_style, "duplicate".to_owned()),
+            Delivery::Arrived => (base_style, String::new()),
+            Delivery::Late => (base_style, "late".to_owned()),
             Delivery::Underway => (Ink::Quiet, "undelivered".to_owned()),
             Delivery::Lost => (Ink::Bad, "lost".to_owned()),
             Delivery::CutOff => (Ink::Bad, "cut off".to_owned()),

@@ -42,6 +42,7 @@ fn booted(role: &str) -> Value {
     json!({ "booted": { "clock": 0, "records": 0, "effects": [], "view": { "role": role, "term": 1 } } })
 }
 
+/// Builds a timer step that leaves its node in this role.
 fn ticks(role: &str, effects: Value) -> Value {
     let view = json!({ "role": role, "term": 1 });
     json!({ "handled": { "clock": 0, "packet": null, "input": { "Timer": "Tick" }, "effects": effects, "view": view } })

@@ -1,10 +1,8 @@
 //! Tests rows, captions, and the opening step of a lecture.
 //!
-//! A row is a node's log or other list, which the timeline draws as cells. `trace` builds a trace from
-//! `(node, step)` pairs, and `ticks(role, effects)` is a timer step. `document` decodes a page's JSON array:
-//! part 0 is the header, 6 the slots as `[cell, replaced cell, is lost]`, 7 the changes as
-//! `[step, lane, rows]`, 8 the captions, and 9 and 10 the labels of requests and responses. Each row is
-//! `[name, omitted cells, slots]`.
+//! `document` decodes a page's JSON array: part 0 is the header, 6 the slots as
+//! `[cell, replaced cell, is lost]`, 7 the changes as `[step, lane, rows]`, 8 the captions, and 9 and 10 the
+//! labels of requests and responses. Each row is `[name, omitted cells, slots]`.
 use serde_json::{Value, json};
 use synod_film::{
     Cell, Film, Interpretation, Interpreter, MAX_CELLS, Moment, Rank, Role, Row, Status, origin_in,
@@ -60,7 +58,7 @@ fn with_view(mut step: Value, view: Value) -> Value {
 }
 
 /// Returns a step after which n1 has this log.
-fn holds(log: Value) -> (Value, Value) {
+fn step_with_log(log: Value) -> (Value, Value) {
     (node(1), with_view(ticks("", json!([])), json!({ "log": log })))
 }
 
@@ -89,13 +87,13 @@ fn changes(film: &Film) -> Vec<String> {
 #[test]
 fn an_entry_that_gives_way_stays_below_its_successor() {
     let film = interpreted(&trace(&[
-        holds(json!([["a", 1], ["b", 1], ["c", 1]])),
-        holds(json!([["a", 1], ["b", 1], ["c", 1]])),
-        holds(json!([["a", 1], ["b", 2]])),
-        holds(json!([["a", 1], ["b", 2], ["d", 2]])),
+        step_with_log(json!([["a", 1], ["b", 1], ["c", 1]])),
+        step_with_log(json!([["a", 1], ["b", 1], ["c", 1]])),
+        step_with_log(json!([["a", 1], ["b", 2]])),
+        step_with_log(json!([["a", 1], ["b", 2], ["d", 2]])),
         (node(1), crashed()),
         (node(1), with_view(booted(""), json!({ "log": [["a", 1], ["b", 2]] }))),
-        holds(json!([["a", 1], ["b", 2], ["d", 2]])),
+        step_with_log(json!([["a", 1], ["b", 2], ["d", 2]])),
     ]));
     let expected = [
         "0: log a b c",
@@ -125,13 +123,13 @@ fn an_entry_that_gives_way_stays_below_its_successor() {
 
 #[test]
 fn a_later_vote_overwrites_only_another_value() {
-    let votes = [["a", "1.1"], ["a", "2.2"], ["b", "3.1"]].map(|vote| holds(json!([vote])));
+    let votes = [["a", "1.1"], ["a", "2.2"], ["b", "3.1"]].map(|vote| step_with_log(json!([vote])));
     assert_eq!(changes(&interpreted(&trace(&votes))), ["0: log a", "1: log a", "2: log b(was a)"]);
 }
 
 #[test]
 fn the_beginning_of_a_long_log_is_left_out_and_not_taken_for_overwritten() {
-    let long = |length: usize| holds((0..length).map(|it| json!([it.to_string(), 1])).collect());
+    let long = |length: usize| step_with_log((0..length).map(|it| json!([it.to_string(), 1])).collect());
     let film = interpreted(&trace(&[long(30), long(1_000)]));
     let row = &document(&page(&film))[7][1][2][0];
     assert_eq!((&row[1], row[2].as_array().map(Vec::len)), (&json!(1_000 - MAX_CELLS), Some(MAX_CELLS)));
@@ -148,7 +146,7 @@ fn without_an_interpreter_the_lists_of_a_view_are_drawn() {
 
 #[test]
 fn behind_a_gap_only_what_the_interpreter_knows_is_drawn() {
-    let steps = trace(&vec![holds(json!([["a", 1]])); 12]);
+    let steps = trace(&vec![step_with_log(json!([["a", 1]])); 12]);
     let lines: Vec<&str> = steps.lines().collect();
     let gap = r#"{"left_out":10,"up":[[1,{}]]}"#;
     let film = interpreted(&[lines[0], lines[1], gap, lines[12], ""].join("\n"));
@@ -178,7 +176,7 @@ fn a_film_opens_at_a_takeover_and_a_lecture_at_its_cause() {
 
 #[test]
 fn a_page_keeps_its_origin_and_who_was_cut_off() {
-    let steps = trace(&vec![holds(json!([])); 4]);
+    let steps = trace(&vec![step_with_log(json!([])); 4]);
     assert_eq!(origin_in(&page(&film(&steps))), None);
     let origin = "two\nlines </script> \"";
     let cut =

@@ -1,7 +1,4 @@
 //! Snapshots as lines across the lanes, and messages that an algorithm names.
-//!
-//! `ticks(role, effects)` builds a timer step that leaves its node in that role, and `document` decodes the
-//! JSON data of a page.
 use serde_json::{Value, json};
 use synod_film::{Film, InSnapshot, Interpretation, Interpreter, Look};
 

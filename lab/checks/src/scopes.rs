@@ -1,9 +1,8 @@
 //! Model-checks each scope in `scopes/` exhaustively. The number of states is pinned, so that a change of
 //! behaviour fails a test.
 //!
-//! A scope is a named, bounded configuration for the model checker. A file in `scopes/` is TOML, with the
-//! expected counts of each scope. Its `claims` are the coverage goals that the scope's description promises.
-//! A scope that is too large for a test has only those.
+//! A file in `scopes/` is TOML, with the expected counts of each scope. Its `claims` are the coverage goals
+//! that the scope's description promises. A scope that is too large for a test has only those.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;

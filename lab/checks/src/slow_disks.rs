@@ -2,8 +2,7 @@
 //! hangs.
 //!
 //! The tests of a leader-based algorithm call `leads_on_slow_disks`. Each check simulates a few seeds, and
-//! counts the elections and the answers to clients in windows of time. The setting `disk.sync` is the time of
-//! a normal fsync, and `disk.slow_sync` that during a disk fault.
+//! counts the elections and the answers to clients in windows of time.
 use std::{ops::Range, time::Duration};
 
 use synod_lab_core::Simulated;
@@ -46,7 +45,6 @@ impl<N: Node> Observer<N> for EventTimes {
 }
 
 fn record_event_times<A: Simulated>(config: &Config, election_event: &'static str) -> EventTimes {
-    // `Checker` verifies that each step keeps the contract of `Node`.
     let mut observers =
         (EventTimes { election_event, ..EventTimes::default() }, Checker::new(node_config::<A>(config)));
     assert_eq!(run::<A>(config, &mut observers).violation, None, "{}, seed {}", A::NAME, config.seed);

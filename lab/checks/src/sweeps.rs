@@ -1,7 +1,5 @@
 //! Sweeps an algorithm, to check that it keeps its guarantees under the faults that it tolerates, and reaches
 //! its coverage goals.
-//!
-//! A coverage goal (`sometimes`) is a situation that some seed should reach.
 use std::{collections::BTreeSet, env, sync::atomic::AtomicBool};
 
 use synod_lab_core::{

@@ -1,8 +1,5 @@
 //! The invariants over all nodes of a third-party library under test: agreement, election safety, membership
 //! and convergence.
-//!
-//! `Hosted` is the simulated node that wraps the library, and its field `observed` has what the library last
-//! reported about itself. The heal is the moment at which the simulator ends its faults.
 use std::{collections::BTreeMap, sync::atomic::Ordering::Relaxed, time::Duration};
 
 use synod_lab_core::{

@@ -1,8 +1,5 @@
 //! `Cluster`, the builder with which a test describes a third-party library and simulates it over many seeds.
 //! The lab runs every library as the one algorithm `AnyLibrary`, which reads its settings from here.
-//!
-//! The adapter is the user's code that connects the library to the simulator. A life is one incarnation of a
-//! node, from boot to crash. A chore is a periodic operator's action, such as a compaction.
 use std::{
     any::{Any, TypeId, type_name},
     fmt,

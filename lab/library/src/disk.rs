@@ -1,8 +1,7 @@
 //! The simulated disk of a node, as the library's storage sees it.
 //!
 //! The simulator decides which `Record`s survive a crash. A saved clone need not be serialisable, so its
-//! record is only a marker, and the number of surviving markers selects the clone. A life is one incarnation
-//! of a node, from boot to crash.
+//! record is only a marker, and the number of surviving markers selects the clone.
 use std::{
     any::{Any, type_name},
     collections::BTreeMap,

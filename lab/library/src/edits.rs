@@ -1,8 +1,7 @@
 //! Checks that the replicas of a data type keep the edits that they have acknowledged.
 //!
 //! A replica's version is a map of counters, such as a version vector. An edit raises some counters, and a
-//! replica includes that edit if its own counts are at least as high. `AcknowledgedEdits` observes the run,
-//! and `find_lost_edit` inspects the simulated nodes (`Hosted`) at its end.
+//! replica includes that edit if its own counts are at least as high.
 use std::{collections::BTreeMap, sync::Arc};
 
 use synod_lab_core::protocol::{Answer, Nodes, Observer, Step, StepKind, Violation};

@@ -1,6 +1,4 @@
 //! The checks that look into the adapters: a test's own invariants, and the voters that a node names.
-//!
-//! An adapter is the user's type that wraps the library under test; each simulated node (`Hosted`) holds one.
 use std::{
     any::{Any, TypeId, type_name},
     sync::Arc,

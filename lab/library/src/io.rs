@@ -6,9 +6,6 @@
 //!
 //! A library may also persist its whole storage with `Disk::save`, which keeps a numbered clone in memory.
 //! `Io` frees old clones once a newer one is durable.
-//!
-//! `Hosted` is the simulated node that runs the library. `Boot` has what it starts with, including `life`,
-//! the number of its incarnation.
 use std::{
     collections::{BTreeMap, VecDeque},
     fmt,
@@ -208,6 +205,7 @@ impl Io {
         self.out.note(event);
     }
 
+    /// Fails the run with this property.
     pub(crate) fn violate(&mut self, property: &'static str, message: fmt::Arguments<'_>) {
         self.note(Event::Violated(Violation::new(property, format!("n{} {message}", self.id))));
     }

@@ -1,7 +1,6 @@
 //! The traits that an adapter implements.
 //!
-//! An adapter is the user's type that connects a library to the simulator. A life is one incarnation of a
-//! node, from boot to crash.
+//! An adapter is the user's type that connects a library to the simulator.
 use std::{any::Any, collections::BTreeMap};
 
 use crate::{Io, service::AnyService};

@@ -39,6 +39,7 @@ use crate::{
 /// `Node` asks for `Clone`, `Eq` and `Hash`, which only the model checker needs. They cover the observed part
 /// alone, and a clone cannot take a step.
 pub(crate) struct Hosted {
+    /// What the library last reported about itself.
     pub(crate) observed: Observed,
     /// The check of membership sets this from the heal until it has finished, because a node cannot see the
     /// heal. Only the end of the run depends on the flag.
@@ -204,7 +205,6 @@ impl Node for Hosted {
                 (AnyAdapter::Service(service), Request::Own(request_json), _) => {
                     service.call_with(request_json, io)
                 }
-                // `Shows` carries the node's members or value as text, both in a response and in an event.
                 (_, Request::Members, View::Membership { members }) => {
                     io.answer(from, Response::Shows(node_names(members)));
                 }
@@ -315,8 +315,6 @@ impl Observed {
             _ => {}
         }
         if let AnyAdapter::Log(log) = adapter {
-            // `answer_reads` answers the reads that are due, and says whether there were any and all began
-            // while the node led.
             self.answered_as_leader = io.answer_reads() && self.leads() && was_leader;
             let before = self.decided;
             let now = log.decided().unwrap_or(self.decided);

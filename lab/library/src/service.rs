@@ -1,10 +1,6 @@
 //! Libraries with requests and a model of their own, and the answers that a node can give to a call.
 //!
-//! `Request::Own` and `Response::Shows` carry a service's requests and replies as JSON. `Judged` is the
-//! verdict on a history.
-//!
-//! `Hosted` is the simulated node that runs the library. That node holds the user's code in an `AnyAdapter`,
-//! which erases its type.
+//! `Request::Own` and `Response::Shows` carry a service's requests and replies as JSON.
 use std::{any::Any, sync::Arc};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};

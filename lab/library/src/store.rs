@@ -3,10 +3,6 @@
 //! Sessions make a retried call take effect only once. A ticket identifies a read that bypasses the log: the
 //! adapter gets it in `Log::read`, and returns it in `may_read`. Confirmed Reads is the check that a majority
 //! confirmed each read that a leader answers.
-//!
-//! The adapter is the user's implementation of `Log` for the library, and `Io` is its handle to the simulated
-//! node. `note` reports an event to the invariants over all nodes, and `violate` fails the run with the named
-//! property.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

@@ -4,10 +4,9 @@
 //! can explore it like a node in Rust. The search is breadth first, so a counterexample is a shortest one.
 //! `docs/stepped-mode.md` is the guide.
 //!
-//! A stepped program is an external process that handles one input at a time and reports when it is done. Its
-//! steps are cached, and the model's nodes reach that cache through the thread-local `SEARCH_CONTEXT`. To
-//! detect lost updates, the checker lets the cluster recover without faults, and then sends each node a last
-//! read.
+//! The program's steps are cached, and the model's nodes reach that cache through the thread-local
+//! `SEARCH_CONTEXT`. To detect lost updates, the checker lets the cluster recover without faults, and then
+//! sends each node a last read.
 mod steps;
 mod clients;
 mod model;
@@ -122,12 +121,10 @@ impl Test {
         progress: &(dyn Fn(Counts) + Sync),
     ) -> Result<CheckReport, (Verdict, String)> {
         let start = |is_first| {
-            // `Broken` is the verdict on a program that cannot start, exits, or breaks the protocol.
             start(is_first).map_err(|why| (Verdict::Broken, format!("{} {why}", self.command[0].display())))
         };
         let no_requests =
             || format!("the model checker has no requests for the workload {}", self.workload.name());
-        // `clients` supplies the workload's requests, and collects the findings about their replies.
         let clients = Clients::of(self).ok_or_else(|| (Verdict::Unknown, no_requests()))?;
         let start_search_process = || start(true);
         let start_replay_process = || start(false);
@@ -140,7 +137,7 @@ impl Test {
             (),
             Budget { retries: 0, ..budget },
         );
-        // A script is one client's list of requests. The model holds only their ids in the step cache.
+        // The model holds only the ids that the requests have in the step cache.
         for script in &clients.scripts {
             scope.scripts.push(script.iter().map(|request| steps.intern(request.clone())).collect());
         }
@@ -154,8 +151,6 @@ impl Test {
         let limits = Limits { states: Some(most_states), ..Limits::default() };
         // The search context is thread-local.
         let threads = 1;
-        // `NodeState` wraps the program's state as a node of the model. `Invariants` reports failed steps,
-        // and checks the last reads.
         let result = Cluster::<NodeState, Invariants>::new(scope, Some(history_check)).check(
             Engine::Bfs,
             threads,
@@ -183,7 +178,7 @@ impl Test {
         checked.warnings = clients.warnings.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
         if let Some(counterexample) = &result.counterexample {
             checked.path = display::describe_actions(&steps, &scripts, &counterexample.actions);
-            let violation_message = &counterexample.violation.story;
+            let violation_message = counterexample.violation.message();
             checked.ending = violation_message.lines().map(str::to_owned).collect();
         }
         // The violated property is `STEP_FAILS` if the program failed in a step, and `NO_LAST_READ` if a node

@@ -1,8 +1,4 @@
 //! `synod maelstrom`: the command line, which is Maelstrom's with a few more options.
-//!
-//! A plan is the list of a test's requests and faults, drawn from the seed or read with `--replay`.
-//! `investigate` runs and checks it, and shrinks a failure; `report.first` is the unshrunk run. `Broken`
-//! means that a node failed to start, exited or broke the protocol.
 mod options;
 mod check;
 

@@ -2,11 +2,6 @@
 //!
 //! A run starts the nodes, waits for their replies to `init`, plays the plan, heals all faults, and makes the
 //! final reads.
-//!
-//! The nodes are external programs that speak Maelstrom's protocol, and a `Host` runs them. The plan is the
-//! list of timed requests and faults. Services are the built-in stores, such as `lin-kv`. An incarnation of a
-//! node lasts from boot to crash. A program prints a hello to ask for the stepped mode, in which it reports
-//! the end of each step itself.
 mod clients;
 mod faults;
 mod routing;
@@ -120,6 +115,7 @@ enum Event<'a> {
 struct Process {
     /// How many faults keep the node down, and how many keep it paused.
     active_kills: u32,
+    /// The number of faults that keep the node paused.
     pauses: u32,
     /// How often the node has been started. The count identifies its current incarnation.
     boot_count: u64,

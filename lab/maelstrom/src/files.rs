@@ -159,7 +159,6 @@ pub(crate) fn write(
     let trace_to_violation =
         violation_step.map(|step| trace_file_bytes(&header, trace, window.start..step + 1, 0));
     let lines = trace_to_violation.transpose().map_err(io::Error::other)?.unwrap_or(window_trace);
-    // `Film` is the HTML timeline, and `CallLabels` summarises the JSON bodies of its calls.
     let film = Film::interpreted(&lines[..], |_| Some(Box::new(CallLabels)));
     let mut film = film.map_err(io::Error::other)?.with_verdicts(&result.verdicts(test));
     if let Some(finding) = findings.violations.first() {

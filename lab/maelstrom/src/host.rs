@@ -2,8 +2,7 @@
 //! interface to real and virtual time.
 //!
 //! Virtual time has two drivers: `traced` intercepts the system calls of an unchanged program, and `stepped`
-//! runs a cooperating program that says when a step is done. A step's `Output` has the lines that the program
-//! printed and the time of its next timer.
+//! runs a cooperating program that says when a step is done.
 use std::{
     sync::mpsc::{self, Receiver, SyncSender},
     time::{Duration, Instant},
@@ -141,7 +140,7 @@ impl Host for Real {
                 Printed::Line(line) => Ok(line),
                 // The program has exceeded the size limit without ending its line.
                 Printed::Flood => Err(Stopped::Floods),
-                // The program has closed stdout, and `ending` looks up its exit status.
+                // The program has closed stdout.
                 Printed::End => Err(process.ending()),
             };
             return (self.began.elapsed(), Some((node, line)));

@@ -88,8 +88,6 @@ impl CheckedRun {
         let finding = self.findings.violations.iter().find(|finding| finding.kind == failure);
         let is_named =
             |(_, call): &&(usize, usize)| finding.is_some_and(|finding| finding.calls.contains(call));
-        // `first_call_of_request` pairs the index of each played request with the index of the first call
-        // that it caused.
         let named_requests: Vec<usize> =
             self.run.first_call_of_request.iter().filter(is_named).map(|(item, _)| *item).collect();
         let is_kept = |(index, item): &(usize, &Planned)| {

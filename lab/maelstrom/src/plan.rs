@@ -70,7 +70,6 @@ impl Plan {
             let is_short = test.time_limit <= 3 * test.nemesis_interval;
             let mut min_length = if is_short { test.time_limit / 4 } else { Duration::ZERO };
             loop {
-                // `around` draws uniformly from zero to twice the mean.
                 at += micros(random.around(mean_gap));
                 if at >= end {
                     break;

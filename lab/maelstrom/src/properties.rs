@@ -1,7 +1,7 @@
 //! Gives each property of a test a verdict of its own.
 //!
 //! The checkers report findings, each with a `kind` such as "lost value"; this module maps kinds to
-//! properties. `unknown` lists reasons why a run proves too little.
+//! properties.
 use synod_protocol::verdicts::{Verdict, Verdicts};
 
 use crate::{CheckedRun, Findings, Test, finding_kind};

@@ -1,8 +1,4 @@
 //! The result of a test, for people and as JSON.
-//!
-//! `first` is the run of the whole plan of requests and faults, and `shrunk` a smaller one that fails alike.
-//! Doubts are errors that Maelstrom would let pass, and print as warnings. A run is `broken` if a node could
-//! not be tested further, as when it exits.
 use std::{fmt::Write, io::ErrorKind, path::Path, time::Duration};
 
 use serde_json::{Map, Value, json};

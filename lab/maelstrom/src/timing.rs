@@ -4,8 +4,7 @@
 //! Each draw depends only on the seed and on its node and moment, so the shrinker can remove one request and
 //! leave the others' times as they are.
 //!
-//! A `purpose` constant keeps each kind of draw in its own random stream. `around(mean)` draws uniformly from
-//! zero to twice the mean.
+//! A `purpose` constant keeps each kind of draw in its own random stream.
 use std::time::Duration;
 
 use clap::ValueEnum;

@@ -105,8 +105,7 @@ impl Test {
         if let Some(what) = &run.schema_violation {
             findings.warn(finding_kind::REFUSED_REPLY, &[], &|| format!("Maelstrom would refuse {what}"));
         }
-        // `ignored_reply` describes a reply that breaks the protocol, and that Maelstrom's clients would
-        // silently drop.
+        // Maelstrom's clients would silently drop a reply that breaks the protocol.
         run.ignored_reply
             .iter()
             .for_each(|what| findings.warn(finding_kind::ODD_REPLY, &[], &|| what.clone()));

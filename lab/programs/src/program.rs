@@ -1,8 +1,7 @@
 //! The types that all drivers share.
 //!
 //! A driver runs an external program as a node: in real time, in virtual time under ptrace, or stepped, where
-//! the program itself reports its timers and the end of each step. A life is one run of the process, from its
-//! start to its crash.
+//! the program itself reports its timers and the end of each step.
 use std::{ffi::OsString, fmt, io, path::PathBuf, time::Duration};
 
 /// A program that prints more lines than this in one step floods its output.

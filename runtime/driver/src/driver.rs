@@ -2,8 +2,7 @@
 //! for the server, and sees the algorithm's node only as the type-erased `Hosted`.
 //!
 //! An output leaves only when the records written before it are durable, unless the node has marked it as
-//! *early*. A `Parcel` is an encoded output, and `Wire` is the transport. To *emit* a step is to pass it to
-//! the recorder and the tracer, which may return a W3C trace `Context` for the step's packet.
+//! *early*.
 use std::{collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
@@ -211,8 +210,7 @@ impl Driver {
             OutputContent::Message(to, message) => {
                 wire.send(to, parcel(message.kind(), message.encode(wire.reads_names(to))))
             }
-            // `via` is the node to which the client is connected. If that is another node, it relays the
-            // answer.
+            // If the client is connected to another node, that node relays the answer.
             OutputContent::Answer(caller, answer) if caller.via == self.steps.id => {
                 return self.answer(packet, caller, &answer, wire);
             }

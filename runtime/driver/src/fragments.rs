@@ -5,8 +5,8 @@
 //! messages pass in between. One long message at a time is in flight to a peer, and further ones are lost
 //! meanwhile, which algorithms tolerate: they are mostly the same state, sent again.
 //!
-//! A `Parcel` is the unit of transport. Its sender's incarnation (`life`) and its `sequence` identify a
-//! message, and a receipt is those two with the number of bytes received.
+//! The sender's incarnation (`life`) and a `sequence` number identify a message, and a receipt is those two
+//! with the number of bytes received.
 use std::{collections::BTreeMap, sync::mpsc, thread, time::Duration};
 
 use synod_protocol::{Loss, NodeId, Time};

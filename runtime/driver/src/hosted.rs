@@ -1,8 +1,7 @@
 //! The part of a real node that has the types of its algorithm: it decodes, calls the handlers, and encodes.
 //!
 //! The driver is compiled once for all algorithms, so it sees a `TypedNode` only through the type-erased
-//! trait `Hosted`. To *emit* a step is to number it, and to pass it to the recorder and the tracer. `Context`
-//! is a W3C trace context.
+//! trait `Hosted`.
 use std::{any::Any, borrow::Cow, marker::PhantomData, ops::Range, time::Duration};
 
 use synod_protocol::{
@@ -313,9 +312,9 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         let asks_for_read_index = matches!(input, Input::ReadIndex(..));
         let (packet, input) = match input {
             Input::Message(packet, from, message) => {
-                let typed: Box<TypedMessage<N::Message, E>> =
+                let decoded: Box<TypedMessage<N::Message, E>> =
                     (message as Box<dyn Any>).downcast().expect(DOWNCAST_CANNOT_FAIL);
-                (Some(packet), protocol::Input::Message(from, typed.0))
+                (Some(packet), protocol::Input::Message(from, decoded.0))
             }
             Input::Request(packet, caller, request) | Input::ReadIndex(packet, caller, request) => (
                 Some(packet),
@@ -363,7 +362,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
             }
         }
         drop(is_early);
-        // The garbage is the values that the handler has discarded, which the worker frees.
+        // The worker frees the values that the handler has discarded.
         self.snapshot_worker.end_step(self.effects.take_garbage());
     }
 
@@ -463,9 +462,9 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool {
-        let typed: &TypedMessage<N::Message, E> =
+        let decoded: &TypedMessage<N::Message, E> =
             (message as &dyn Any).downcast_ref().expect(DOWNCAST_CANNOT_FAIL);
-        self.node.fences(from, disk, &typed.0)
+        self.node.fences(from, disk, &decoded.0)
     }
 
     fn leads(&self) -> bool {

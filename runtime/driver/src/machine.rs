@@ -1,8 +1,7 @@
 //! The type-erased interface between a node and the server around it.
 //!
 //! The server replays the log into an [`Unbooted`] node, and boots it into a [`Machine`], which is a running
-//! node. That sends its encoded outputs, each a [`Parcel`], through the server's [`Wire`]. A `Context`
-//! identifies a tracing span, as W3C's `traceparent` does.
+//! node. That sends its encoded outputs, each a [`Parcel`], through the server's [`Wire`].
 use std::{io, sync::Arc, time::Duration};
 
 use serde_json::Value as Json;

@@ -342,8 +342,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         let (at, step) = queue.buffered.pop_front().expect("it was looked at");
         let (kind, fields) = kind_and_fields(&step);
         let sent_packet = fields["packet"].as_u64().filter(|_| kind == "sent");
-        // `arrange` reorders attempts and drops second responses, so that each call ends once and after its
-        // attempts.
+        // Each call must end once, and after its attempts.
         for step in calls.arrange(step) {
             writer
                 .write_step(at.saturating_sub(run_begins), step, &mut queue.causes)

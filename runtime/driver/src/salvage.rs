@@ -1,7 +1,6 @@
 //! Turns the log of one node into the first records of the nodes of a new cluster, for `synod admin restore`.
 //!
-//! To *salvage* a log is to replay it, and to keep only the clients' data. The result's [`Seed`] is no random
-//! seed: it writes that data into the log of a new node.
+//! The log is replayed, and only the clients' data is kept.
 use serde_json::Value as Json;
 use synod_protocol::{Data, Node, NodeId};
 use synod_runtime_log::{Replay, codec, frame};

@@ -1,7 +1,5 @@
 //! Prepares a real node for its boot. A [`Setup`] becomes a `Replaying` node, which rebuilds the durable
 //! state from the log, and which the server sees as the type-erased [`Unbooted`].
-//!
-//! `E` is the encoding: `Named` stores the names of fields and variants, and `Compact` only their positions.
 use std::{marker::PhantomData, sync::Arc, time::Duration};
 
 use synod_protocol::{

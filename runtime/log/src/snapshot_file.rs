@@ -2,13 +2,14 @@
 //!
 //! ```text
 //! one part        frame N: the state
-//! several parts   frame 2⁶⁴ − 1: N and the number of parts      frame 0: a state      frames 1, 2, …: records
+//! several parts   frame 2⁶⁴ − 1: N and the number of parts
+//!                 frame 0: a state
+//!                 frames 1, 2, …: records
 //! ```
 //!
 //! The first frame counts the parts, so that a file that was cut between two frames is noticed.
 //!
-//! N is the number of log records that the snapshot replaces. A frame is a payload with a length, a checksum
-//! and a number.
+//! N is the number of log records that the snapshot replaces.
 use std::io;
 
 use crate::{File, Replay, frame, segment::Damage};

@@ -1,8 +1,7 @@
 //! The client for programs without an async runtime.
 //!
 //! The client blocks on the async `Connections`. `call_in_new_session` repeats an attempt until the deadline,
-//! under a session by which the cluster recognises retries. `may_write` says whether an unanswered attempt
-//! may have changed anything.
+//! under a session by which the cluster recognises retries.
 use std::time::Duration;
 
 use synod_protocol::NodeId;

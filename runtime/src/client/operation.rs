@@ -72,6 +72,7 @@ pub enum Operation {
 }
 
 impl Operation {
+    /// Says whether an unanswered attempt may have changed anything.
     pub(super) fn may_write(&self) -> bool {
         !matches!(self, Operation::Get { .. })
     }

@@ -176,7 +176,7 @@ impl Shared {
         match outcome {
             Ok(Outcome::Json(response)) => Ok(response),
             Ok(other) => Err(CommandError::OutcomeUnknown(format!("{other:?}"))),
-            // The call was sent, and has no answer. `failures` has a line for each node that was tried.
+            // The call was sent, and has no answer.
             Err(CallError::Unknown(failures)) => {
                 let why = format!("the cluster has not answered{failures}");
                 Err(if may_write {

@@ -80,7 +80,6 @@ impl Service {
     /// Returns the node's role and epoch, if it belongs to a chain.
     async fn role_and_epoch(&self) -> Result<Option<(Json, Json)>, Status> {
         let status = ask_event_loop(&self.node.control, Control::Status).await.ok_or_else(shut_down_error)?;
-        // The view is the algorithm's own summary of its state.
         let view: Json = serde_json::from_str(&status.view).unwrap_or_default();
         // An algorithm with several kinds of nodes wraps the view of a chain server in the variant `Link`.
         let view = view.get("Link").unwrap_or(&view);

@@ -1,7 +1,7 @@
 //! The calls of clients that wait for the node's answer.
 //!
-//! A session is a client id and a call number, by which the algorithm recognizes a retry. `Backlog` estimates
-//! how long a new call would wait, so that the node can refuse one that would miss its deadline.
+//! `Backlog` estimates how long a new call would wait, so that the node can refuse one that would miss its
+//! deadline.
 use std::{
     collections::HashMap,
     hash::{BuildHasher, RandomState},
@@ -79,6 +79,7 @@ pub(super) struct Calls {
     /// The calls that were refused for overload, and those that were dropped because their clients had given
     /// up.
     pub(super) refused: u64,
+    /// The number of calls whose clients had given up.
     pub(super) expired: u64,
 }
 

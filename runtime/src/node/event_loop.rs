@@ -121,6 +121,7 @@ impl Wire for Outputs {
 }
 
 pub(super) struct EventLoop {
+    /// The data that the gRPC services share.
     pub(super) info: Arc<NodeInfo>,
     /// The algorithm's node, without its type.
     pub(super) machine: Box<dyn Machine>,
@@ -193,7 +194,6 @@ impl EventLoop {
             || self.shutdown_deadline.is_none_or(|at| Instant::now() < at && !self.outputs.calls.is_empty())
         {
             let now = self.now();
-            // `tick` fires the algorithm's timers that are due, and returns when it must be called again.
             let next_tick =
                 if self.pause_reason.is_none() { self.machine.tick(now, &mut self.outputs) } else { None };
             self.flush()?;
@@ -345,7 +345,6 @@ impl EventLoop {
         ) {
             tracing::info!("{line}");
         }
-        // The `standing` says whether the node is ready, whether it leads, and its commit index or epoch.
         self.outputs.peers.publish_health(
             self.readiness.standing,
             self.pause_reason.is_some(),
@@ -418,7 +417,6 @@ impl EventLoop {
 
     /// Delivers a peer's message, unless it is a duplicate, its sender was replaced, or the node is paused.
     fn deliver_message(&mut self, InboundMessage { stream, parcel, permit: _permit }: InboundMessage) {
-        // `hello` is the handshake of the peer's stream, which names the peer and its data folder.
         let from = NodeId(stream.hello.from);
         if self.pause_reason.is_some() {
             return;

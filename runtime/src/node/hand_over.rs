@@ -29,7 +29,6 @@ impl HandOver {
     /// the node takes no calls.
     fn denial(&mut self) -> Option<Status> {
         let Ok(Ok((_, Some(Answer::Done(json))))) = self.answer.try_recv() else { return None };
-        // `Response::read` turns a response that denies the request into an error.
         Response::read(&json).err()
     }
 }
@@ -60,15 +59,14 @@ impl EventLoop {
         let (reply, answer) = oneshot::channel();
         let no_deadline = None;
         let no_parent_span = None;
-        // `admit` adds the call to the table of open calls, which passes its response to `reply`. A node with
-        // too many calls still transfers leadership, and only misses a denial.
+        // A node with too many calls still transfers leadership, and only misses a denial.
         let _ = self.outputs.calls.admit(
             Some(Session { client: client.0, number: 1 }),
             no_deadline,
             reply,
             Instant::now(),
         );
-        // `machine` runs the algorithm, and fails here if the JSON is none of its requests.
+        // This fails if the JSON is none of the algorithm's requests.
         if self.machine.request(self.now(), caller, &request, no_parent_span, &mut self.outputs).is_ok() {
             tracing::info!("{id} hands the leadership over to {to}");
             self.hand_over = Some(HandOver { to, deadline: Instant::now() + TIMEOUT, answer });

@@ -1,10 +1,9 @@
 //! The gRPC server for the other nodes: authenticates each peer, and passes the messages of its stream to the
 //! event loop.
 //!
-//! A peer identifies itself in metadata: `Hello` has its id, cluster and incarnation, and `Origin` the
-//! members that its cluster began with. A *probe* is a stream that only asks whether it would be accepted.
-//! Each envelope carries one message. Apart from the stream, a peer reports its count of durable records and
-//! its `Standing` (readiness and commit index).
+//! A peer identifies itself in the stream's metadata. A *probe* is a stream that only asks whether it would
+//! be accepted. Each envelope carries one message. Apart from the stream, a peer reports its count of durable
+//! records and its `Standing` (readiness and commit index).
 use std::{
     sync::{Arc, atomic::Ordering::Relaxed},
     time::Instant,

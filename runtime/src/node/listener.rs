@@ -1,8 +1,7 @@
 //! Accepts the connections to a node's two ports: gRPC over HTTP/2 for peers and clients, and the HTTP pages
 //! for monitoring.
 //!
-//! A connection that finds no free slot is a *guest*, and may be closed at any time. The pages are
-//! `/metrics`, `/readyz` and `/livez`.
+//! A connection that finds no free slot may be closed at any time.
 use std::{
     io,
     net::IpAddr,

@@ -2,8 +2,7 @@
 //!
 //! A folder of an earlier release has no such file, and gets one at its next boot.
 //!
-//! The *first members* are those that the cluster began with. The file also reserves session numbers, which
-//! identify clients' calls and must never repeat.
+//! The file also reserves session numbers, which identify clients' calls and must never repeat.
 use std::{
     collections::BTreeMap,
     fs,

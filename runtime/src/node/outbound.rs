@@ -3,8 +3,8 @@
 //!
 //! A message that cannot leave now is dropped. Algorithms tolerate loss, and send again what matters.
 //!
-//! Each call identifies this node by the metadata of a `Greeting`. Beside the stream, the node periodically
-//! reports its `Standing`: whether it is ready, whether it leads, and how far it has committed.
+//! Beside the stream, the node periodically reports whether it is ready, whether it leads, and how far it has
+//! committed.
 use std::{
     collections::BTreeMap,
     pin::Pin,
@@ -209,7 +209,7 @@ impl Links {
         // The limit on inbound connections must leave room for every peer.
         slots.reserve_for(current.config.nodes.len() - 1);
         for peer in current.config.nodes.iter().map(|node| node.id) {
-            // `for_peer` addresses the greeting to the peer, and returns `None` for this node itself.
+            // This node has no greeting for itself.
             if !open.contains_key(&peer)
                 && let Some((greeting, endpoint)) =
                     greeting.for_peer(peer, &current.config, current.tls.as_ref()).transpose()?

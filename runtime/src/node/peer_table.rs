@@ -6,10 +6,6 @@
 //! folder unless the operator says that the disk was replaced. They also keep its latest boot and the length
 //! of its log, and refuse a copy of the folder that lacks either.
 //!
-//! A peer presents these facts in its `Hello` and `Origin`: `disk` counts its disk replacements, `folder` is
-//! the random id of its folder, and a *stamp* is a random number for each boot, in which two copies of a
-//! folder differ.
-//!
 //! These notes only catch mistakes early, because a node may never have met a peer. Raft's safety rests on
 //! its log, which names each admitted disk (`raft/src/fencing.rs`). The table gets those with the algorithm's
 //! report, and `rules.rs` decides by both.

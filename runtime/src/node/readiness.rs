@@ -237,8 +237,11 @@ impl Readiness {
             return Err("it has not joined the chain yet".into());
         }
         self.end_catch_up(last_index, now);
-        let count = |among: &[NodeId], holds: &dyn Fn(Standing) -> bool| {
-            peers.iter().filter(|(peer, standing)| among.contains(peer) && standing.is_none_or(holds)).count()
+        let count = |among: &[NodeId], condition: &dyn Fn(Standing) -> bool| {
+            peers
+                .iter()
+                .filter(|(peer, standing)| among.contains(peer) && standing.is_none_or(condition))
+                .count()
         };
         if !leads && count(masters, &|it| it.leads) == 0 {
             return Err("it reaches no master that leads".into());

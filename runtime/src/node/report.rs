@@ -1,9 +1,5 @@
 //! Builds the status response and the metrics of a running node, from the event loop's counters and from the
 //! algorithm's `Report` of its leader, term and members.
-//!
-//! In the event loop, `machine` is the algorithm's node without its type, and `info` has the data that the
-//! gRPC services share. `info.config` is the config as of the start, and `info.live_config` has the config
-//! and certificates as they were last reloaded.
 use std::{sync::atomic::Ordering::Relaxed, time::UNIX_EPOCH};
 
 use serde_json::Value as Json;
@@ -58,7 +54,6 @@ impl EventLoop {
         if peers_of_other_cluster.is_empty() {
             report
         } else {
-            // `list` adds the nodes to the report under this label.
             report.list(crate::OTHER_CLUSTER_DETAIL, peers_of_other_cluster)
         }
     }
@@ -118,7 +113,7 @@ impl EventLoop {
             counter(
                 "synod_calls_refused_total",
                 "Calls that were refused for overload.",
-                // `queue_overflows` counts the calls that were refused before they reached the event loop.
+                // Calls that overflow the queue are refused before they reach the event loop.
                 calls.refused + self.info.queue_overflows.load(Relaxed),
             ),
             counter(

@@ -6,9 +6,6 @@
 //! | `Admin` | yes | yes, so that an operator can reach a node whose slots are all taken | no |
 //! | `Backup` | in the service | no | no |
 //! | those of peers, health and reflection | no | yes | no |
-//!
-//! A node limits its client connections by a number of slots. `Remote` describes the other end of a
-//! connection, and holds its slot.
 use std::{
     convert::Infallible,
     sync::{Arc, atomic::Ordering::Relaxed},

@@ -330,7 +330,7 @@ fn get_response(response: kv_json::Response) -> Option<proto::GetResponse> {
 }
 
 fn list_response(response: kv_json::Response) -> Option<proto::ListResponse> {
-    // `unnamed` counts the keys that cannot be listed, because the first release stored only their numbers.
+    // Some keys cannot be listed, because the first release stored only their numbers.
     let kv_json::Response::Page { names, more, unnamed } = response else { return None };
     Some(proto::ListResponse { keys: names, more, unnamed })
 }

@@ -3,9 +3,6 @@
 //! A folder is *bound* to the cluster's first members once its file `meta` stores them. Before it takes part,
 //! the node greets its peers with the folder's identity. A peer answers `Aborted` if their members, settings
 //! or initial data differ, and `DataLoss` if it knows a different or newer folder of this node.
-//!
-//! The disk number in the identity is 0 for a node's original folder, and rises when a lost folder is
-//! replaced.
 use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
 use serde_json::Value as Json;
@@ -189,7 +186,6 @@ impl Startup<'_> {
                 }
             }
         };
-        // `bound_to` returns the stored first members, or else those that a restore from a backup has set.
         if let Some(stored) = own_meta.and_then(Meta::bound_to) {
             return check(self.data, stored);
         }
@@ -264,7 +260,7 @@ impl Startup<'_> {
                 setting(node_config, name).is_some_and(|it| it != true || was_off_by_default);
         }
         meta.may_change_spares |= records == 0 || meta.stamps.is_empty();
-        // A stamp is a random number for this boot, by which peers tell two copies of a folder apart.
+        // The stamp lets peers tell two copies of a folder apart.
         meta.stamp_boot(boots);
         let session_numbers = meta.reserve_session_numbers()?;
         let greeting = self.greeting(Hello { disk, folder, boots, ..Hello::default() }, &meta, records);

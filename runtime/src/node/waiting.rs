@@ -5,9 +5,7 @@
 //! begun admits it. Until then it answers each call with UNAVAILABLE, and adds the metadata `synod-waits` if
 //! the caller is a peer with the same first members.
 //!
-//! A node has *begun* once it has stored the cluster's first members in its data folder. Its handshake
-//! (`Greeting`) has a `Hello`, which names the sender, the receiver and the cluster, and an `Origin`, which
-//! has the first members.
+//! A node has *begun* once it has stored the cluster's first members in its data folder.
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 use axum::http::HeaderMap;
@@ -110,7 +108,6 @@ impl Startup<'_> {
                 return data_folder.bind_to_members(self.members);
             }
             let names = missing.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
-            // `WAITS_FOR_MEMBERS` is the text " waits for ".
             let line = format!(
                 "{id} has an empty data folder, and{WAITS_FOR_MEMBERS}{names}: with `begin_with_all`, a new cluster needs all its nodes{}",
                 String::from_iter(reasons)

@@ -2,9 +2,7 @@
 //! clock, a blocked stderr, and too few file descriptors.
 //!
 //! A node under test simulates a fault of its disk or clock while its data folder has a file named after the
-//! fault, such as `full-disk`. `FaultInjector` injects the fault into its node `id`, one of the child
-//! processes in `local`, and checks the reaction. An expected reaction that does not come is added to
-//! `report.missing`, which fails the test.
+//! fault, such as `full-disk`. The test fails if the node does not react as expected.
 use std::{
     fs,
     io::{self, Write},

@@ -3,9 +3,6 @@
 //!
 //! To the algorithm a mistake is only a crash, because the right folder is back at its end. The exception is
 //! a lost disk, whose node rejoins before the next fault.
-//!
-//! `--replaced-disk N` tells a node that it has lost its data, and now has its disk number N. `next_disk`
-//! returns the next such number, from the data folders of the node and its peers.
 use std::{
     fs, io,
     path::Path,

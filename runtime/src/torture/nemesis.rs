@@ -1,7 +1,7 @@
 //! The nemesis of the torture test: it chooses, injects and heals faults.
 //!
 //! The nodes are child processes, and each link between two of them runs through a proxy whose `LinkState`
-//! can cut, delay or reset it. `report.missing` collects the failures of the test.
+//! can cut, delay or reset it.
 use std::{collections::BTreeSet, sync::atomic::Ordering::Relaxed, time::Duration};
 
 use rand::{

@@ -52,7 +52,6 @@ impl FaultInjector<'_> {
         if !is_ready || self.status().await.is_none_or(|it| it.records == 0) {
             return Ok(None);
         }
-        // `launch` says how the nodes' processes are started, and which folder has their logs.
         let old_machine_dir = self.launch.logs.join("old-machine");
         fs::create_dir_all(&old_machine_dir).map_err(Error::file(&old_machine_dir))?;
         self.kill();
@@ -69,8 +68,7 @@ impl FaultInjector<'_> {
             // The node cannot run with a replaced disk, like a chain's master, and has its folder back.
             return Ok(None);
         }
-        // `must_rejoin` waits until the replacement has caught up, and otherwise fails the test. One of those
-        // followers may have become the leader, and then it has to meet the replacement.
+        // One of those followers may have become the leader, and then it has to meet the replacement.
         if timeout(TIMEOUT / 6, self.must_rejoin()).await.is_err() {
             links.heal();
             self.must_rejoin().await;
@@ -107,7 +105,6 @@ impl FaultInjector<'_> {
             let lists = self.connections.member_lists().await;
             let lists = Vec::from_iter(lists.into_iter().filter_map(|(_, list)| list.ok()));
             if let Some(leader) = lists.iter().filter(|list| list.leads).max_by_key(|list| list.term) {
-                // `present` is the current membership.
                 let voters = leader.present.as_ref().map_or(&[][..], |roles| &roles.voters);
                 let followers = voters.iter().filter(|voter| ![leader.id, self.id.0].contains(voter));
                 return followers.take(voters.len() / 2).copied().map(NodeId).collect();

@@ -6,9 +6,7 @@
 //! does not wait for the disk. The receiver of `Late` answers the call with 99. The view is
 //! `[sum, messages received, timers fired]`.
 //!
-//! The tests stand in for the event loop, with times in nanoseconds. `flush` returns the new records as
-//! frames of the log, with a count of records. `synced` reports how many records are durable. `tick` fires
-//! due timers and delivers the node's messages to itself.
+//! The tests stand in for the event loop, with times in nanoseconds.
 use proptest::prelude::*;
 use serde_json::json;
 use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};

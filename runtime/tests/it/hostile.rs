@@ -1,7 +1,7 @@
 //! Tests that a node refuses peers and clients that misbehave, and keeps serving.
 //!
 //! `start_node` runs n1 of a cluster of two in a thread. The node adds each request's number to a sum, and
-//! redirects the request 0 to n2. `channel` connects to n1, optionally with a client certificate.
+//! redirects the request 0 to n2.
 //!
 //! The tests act as n2. Each stream ends with garbage, so `InvalidArgument` shows that the stream itself was
 //! admitted.

@@ -3,9 +3,6 @@
 //! The first test runs a real node, which sums its requests and has room for 1,024 open calls. The others run
 //! the real client against two mock nodes, which fail its tries as a script says. They check which node gets
 //! each try, and in which session.
-//!
-//! The helpers are `request(json, session, metadata)` and `channel(config, client_certificate)`. `start_node`
-//! has the real node add 1, and `assert_still_serves` adds 2 and expects the sum 3.
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, mpsc},

@@ -1,8 +1,7 @@
 //! Real nodes sign with Ed25519, and accept nothing else.
 //!
 //! An algorithm signs and verifies through its `Effects`. Without keys, those make the simulator's mock
-//! signatures. `Adder` is only a node type for `Effects`. `signing::write(folder, nodes)` creates the missing
-//! key pairs, as `synod certs` does.
+//! signatures.
 use std::{fs, path::Path};
 
 use insta::assert_snapshot;

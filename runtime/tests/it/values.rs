@@ -124,7 +124,6 @@ fn node_after_request(id: u32, request: &str, outbox: &mut Outbox) -> Box<dyn Ma
 
 #[test]
 fn a_record_that_cannot_be_carried_stops_the_node_and_is_not_written() {
-    // `flush` returns the encoded records that are to be appended to the log.
     let error = node_after_request(1, "store", &mut Outbox::default())
         .flush(Time::ZERO)
         .expect_err("it would be `Large`");

@@ -71,7 +71,8 @@ enum Slot<'a> {
 
 type Field = fn(&mut Config) -> Slot<'_>;
 
-/// Maps the name of each setting to its field, except for the schedules of faults ([`Fault::striking`]).
+/// Maps the names of common settings to their fields. `Config::slot` handles the rest: `load.*`, `liars.*`,
+/// the schedules of faults and the other extra settings.
 const KNOBS: [(&str, Field); 37] = [
     ("nodes", |config| Slot::U32(&mut config.nodes)),
     ("clients", |config| Slot::U32(&mut config.clients)),

@@ -1,7 +1,6 @@
 //! Failures that were kept: they are tried before the seeds, and one that cannot be read does not let a test
 //! pass.
 //!
-//! A sweep simulates a range of seeds, and keeps each failure as a replay file in the folder of its `Test`.
 //! `Toy<STALE>` is a register whose backups answer reads with stale values, and `Toy<NONE>` is the correct
 //! one. Renaming the request `Get` in a file makes it unreadable.
 use std::{fs, path::PathBuf};

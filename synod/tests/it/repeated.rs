@@ -1,8 +1,7 @@
 //! An algorithm that is not deterministic is found out by its first seed.
 //!
 //! `Toy<UNORDERED>` is a register that sends its messages in the iteration order of a hash map. A sweep
-//! detects that by running a seed again and comparing. `Report::of` builds the report for one seed, and
-//! `holds` replays the text of a counterexample.
+//! detects that by running a seed again and comparing.
 use std::{path::Path, sync::atomic::AtomicBool};
 
 use insta::assert_snapshot;

@@ -1,8 +1,6 @@
 //! Trace validation rejects a wrong register, also one that no client can tell from the right one.
 //!
-//! Trace validation checks that each simulated run is a behaviour of a TLA+ spec. `Register` is the
-//! primary-backup register of `synod new`, whose configuration is the number of nodes. In `Conforms`,
-//! `actions` maps a step to actions of the spec, and `post` gives the state after it.
+//! The subject is the primary-backup register of `synod new`.
 use serde_json::Value as Json;
 use synod::{
     Draws, Promise, Simulated, Tolerance,

@@ -4,9 +4,7 @@
 //! greater one; a read asks a majority for the greatest tag and stores what it found at a majority before it
 //! answers.
 //!
-//! Model-checking tests use it as their subject. In `Simulated`, `promise` maps calls to operations for the
-//! linearizability check, `comes_back` rules out permanent failures of a node, and `unsettled` names work
-//! that must finish after the faults.
+//! Model-checking tests use it as their subject.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

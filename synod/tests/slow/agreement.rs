@@ -1,9 +1,6 @@
 //! Tests convergence with a set whose nodes send each element either once, or until all have it.
 //!
-//! After the faults, the simulator heals all nodes, and `disagreement` must then find no difference. A
-//! `Subject` is a table of type-erased functions for one algorithm. `draw` builds a seed's configuration,
-//! `random_config` and `drawn_node` give its node settings, `investigate` shrinks its failure, and `holds`
-//! replays the text of a counterexample.
+//! After the faults, the simulator heals all nodes, and `disagreement` must then find no difference.
 use std::{collections::BTreeSet, sync::atomic::AtomicBool, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -182,7 +179,7 @@ fn finds_a_lost_message<A: Simulated<Node = Replica>>() {
     let found = first_failure(&subject, 60);
     let Counterexample { violation, .. } = &found.counterexample;
     assert_eq!(violation.property, CONVERGENCE);
-    assert!(violation.story.contains(" after all were healed, n"), "{violation}");
+    assert!(violation.message().contains(" after all were healed, n"), "{violation}");
     assert_eq!(found.counterexample.node["repairs"], false);
     assert!(found.counterexample.len() <= 5, "{:#?}", found.counterexample.headline(found.before));
 

@@ -1,11 +1,7 @@
 //! Random choices, with a node whose defect needs one sequence of them: in its boot, twice in a request, and
 //! in a message.
 //!
-//! `out.choose(n)` returns a number below n. A counterexample pins each choice, so that its replay gets the
-//! same number. A sweep simulates one run for each seed, and returns the report of a shrunk failure as its
-//! error. A `Subject` is a table of type-erased functions for one algorithm. Its `moves` runs a seed's random
-//! schedules without a clock, and `shrink_moves` shrinks their failure. `explored` model-checks a fault
-//! budget with the given client requests.
+//! A counterexample pins each choice, so that its replay gets the same number.
 use std::{cell::RefCell, time::Duration};
 
 use insta::assert_snapshot;

@@ -3,9 +3,7 @@
 //!
 //! `Fenced` has counters behind a leased lock with fencing tokens, and `Toy` is a register. Their parameter
 //! selects a planted bug, or none (`FENCED`, `NONE`): `ASSERTS` panics on a `Copied` message, and `MUTE`
-//! never answers. A `Subject` is a table of type-erased functions for one algorithm. A counterexample's
-//! `Schedule` is either a list of actions or a timed configuration, and `rows.significant_lines(n)` renders a
-//! diagram shortened to about n rows, after a header line.
+//! never answers.
 use synod::{
     Counterexample, Simulated, Subject,
     counterexample::{MAX_ROWS, Schedule, no_violation, replay::Until},

@@ -2,7 +2,7 @@
 //!
 //! `Toy` is a register with a planted bug. With `ECHOES` a node sends itself a message for ever, and with
 //! `SWELLS` two for each one. `FLOODS` sends without end within one step, `TICKS` keeps setting a timer of no
-//! length, and `HANGS` blocks in a handler. `draw` builds a seed's configuration, which `subject.seed` runs.
+//! length, and `HANGS` blocks in a handler.
 use std::time::Duration;
 
 use insta::assert_snapshot;

@@ -1,9 +1,4 @@
 //! Tests exhaustive model checks, and the report of an incomplete one.
-//!
-//! `explored` takes a fault budget, each client's requests, the test's name and the search limits. It returns
-//! `Ok(None)` after a complete check, `Ok` with a note on what was not covered, or `Err` with a report. `Abd`
-//! is the ABD register. `Toy` is a register whose first node sends a `Copy` of each write to the others, and
-//! which never answers if it is `MUTE`.
 use insta::assert_snapshot;
 use synod::{
     Algorithm, Draws, Invariants, Promise, Simulated,

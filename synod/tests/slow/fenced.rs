@@ -2,9 +2,7 @@
 //! and any node carries out what clients ask. A node whose lease has ended may go on with its work, so the
 //! store refuses a token that is older than one it knows.
 //!
-//! The tests of diagrams replay its planted bugs. In `Simulated`, `promise` maps calls to counter operations
-//! for the history check, `unsettled` names work that must finish after the faults, and `comes_back` rules
-//! out permanent failures of a node.
+//! The tests of diagrams replay its planted bugs.
 use std::{collections::BTreeMap, time::Duration};
 
 use serde::{Deserialize, Serialize};

@@ -1,10 +1,5 @@
 //! A roll call that numbers its rounds. Sweeps show whether the number can repeat, so that an old reply
 //! counts for a new round.
-//!
-//! `out.disk()` counts how often the node's disk was replaced, and `losing_disks` gives the settings for runs
-//! that wipe disks. A `Subject` is a table of type-erased functions for one algorithm. Its `shrink_moves`
-//! runs a seed's clockless schedules, which include very late replies, and shrinks their failure. Its
-//! `resized` adapts settings from one cluster size to another.
 use serde::{Deserialize, Serialize};
 use synod::{Draws, Fault, Simulated, protocol::*};
 use synod_lab::{Subject, counterexample::Counterexample, counterexample::replay::Until, draw::draw};
@@ -130,7 +125,7 @@ fn counterexample(survives: u8) -> Option<Counterexample> {
     let found = (0..100).find_map(|seed| (subject.shrink_moves)(&config(seed)))?.counterexample;
     let replayed = (subject.replay)(&found, Until::default()).expect("it can be played");
     assert_eq!((replayed.skipped, replayed.violation.as_ref()), (None, Some(&found.violation)));
-    assert!(found.violation.story.contains("an old reply was counted"), "{}", found.violation);
+    assert!(found.violation.message().contains("an old reply was counted"), "{}", found.violation);
     Some(found)
 }
 

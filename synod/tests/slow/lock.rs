@@ -1,9 +1,5 @@
 //! A lock that its owner may take twice: clients whose calls make sense only in their order, and a timer that
 //! must not fire early.
-//!
-//! `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's calls. `TRUSTS_TIMERS` keeps a sweep
-//! from firing timers at arbitrary moments. `rows.significant_lines(n)` renders a sequence diagram, shortened
-//! to about n rows.
 use std::{borrow::Cow, collections::BTreeMap, time::Duration};
 
 use insta::assert_snapshot;

@@ -1,8 +1,7 @@
 //! Simulated steps as `tracing` events.
 //!
 //! For each seed, a sweep makes one timed run and a few untimed ones, which follow random schedules without a
-//! clock. It keeps a failure as a replay file: `run` replays those first, `seeds` does not, and `holds`
-//! replays one text. `Register` and `Toy<NONE>` are correct, and `Toy<STALE>` has stale reads.
+//! clock.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,

@@ -57,7 +57,7 @@ struct Server {
     settings: Settings,
     disk: Stable<LastGrant>,
     may_grant: bool,
-    holds: bool,
+    has_lease: bool,
 }
 
 /// Lets the grantor wait until a lease has ended. The margin covers the fsync and the delivery of the grant.
@@ -81,14 +81,19 @@ impl Node for Server {
         if id == GRANTOR {
             wait_out(if settings.variant == FORGETS_LENGTH { settings.lease } else { disk.0 }, out);
         }
-        Server { settings: settings.clone(), disk: Stable::recovered(disk), may_grant: false, holds: false }
+        Server {
+            settings: settings.clone(),
+            disk: Stable::recovered(disk),
+            may_grant: false,
+            has_lease: false,
+        }
     }
 
     fn on_request(&mut self, from: Caller, (): &(), out: &mut Effects<Self>) {
-        if from.via != GRANTOR && !self.holds {
+        if from.via != GRANTOR && !self.has_lease {
             out.send(GRANTOR, Msg::Acquire);
         }
-        out.reply(from, self.holds);
+        out.reply(from, self.has_lease);
     }
 
     fn on_message(&mut self, from: NodeId, message: &Msg, out: &mut Effects<Self>) {
@@ -103,19 +108,19 @@ impl Node for Server {
             Msg::Acquire => {}
             Msg::Grant { length } => {
                 let length = if matches!(variant, OWN_LENGTH | DECLARED) { lease } else { length };
-                self.holds = true;
+                self.has_lease = true;
                 out.set_timer(Expiry, length..length);
             }
         }
     }
 
     fn on_timer(&mut self, Expiry: Expiry, _: &mut Effects<Self>) {
-        self.holds = false;
+        self.has_lease = false;
         self.may_grant = true;
     }
 
     fn view(&self) -> bool {
-        self.holds
+        self.has_lease
     }
 
     fn clock_bound(settings: &Settings) -> Option<Duration> {
@@ -152,7 +157,7 @@ impl<const VARIANT: u8> Simulated for Lease<VARIANT> {
 
     fn invariants() -> Box<dyn Invariants<Server>> {
         Box::new(invariant::<Server>("One Holder", |nodes| {
-            match nodes.iter().filter(|(_, it)| it.holds).count() {
+            match nodes.iter().filter(|(_, it)| it.has_lease).count() {
                 0 | 1 => Ok(()),
                 count => Err(format!("{count} nodes hold the lease")),
             }

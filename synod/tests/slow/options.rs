@@ -1,10 +1,7 @@
 //! Tests that the typed options of sweeps and model checks take effect, and that invalid ones are refused.
 //!
 //! `Register` is the primary-backup register of `synod new`: n1 sends each put as a `Copy`, and repeats it
-//! when `Resend` fires. A model check returns `Ok(None)` if it was complete, and otherwise a note or an
-//! error. `Scope::new` takes a name, a description, the number of nodes, their configuration and the budget.
-//! An opening is a list of scripted steps before the search, in which `Call(0, n1)` sends the first client's
-//! request to n1.
+//! when `Resend` fires.
 use insta::assert_snapshot;
 use synod::{
     explore::{self, Engine, Explored, Options},

@@ -1,8 +1,4 @@
 //! What a sweep reports about a node with links like TCP that panics in two places, one often and one rarely.
-//!
-//! A sweep simulates one run for each seed, and returns the report of a shrunk failure as its error. It also
-//! keeps each failure as a replay file, which later sweeps of that test run first. `Frame::Reconnected` is
-//! the simulator's notice of a new connection, and `label` is a message's text in reports.
 use std::time::Duration;
 
 use insta::assert_snapshot;

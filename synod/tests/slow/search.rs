@@ -222,7 +222,7 @@ fn untimed_faults<const COUNT: usize>() -> Vec<&'static str> {
     let untimed_runs = const { Subject::of::<Declares<COUNT>>().moves };
     let violations: Vec<_> =
         (0..30).filter_map(|seed| untimed_runs(&synod::simulator::Config::new(seed))).collect();
-    let is_seen = |fault: &&str| violations.iter().any(|it| it.story.contains(fault));
+    let is_seen = |fault: &&str| violations.iter().any(|it| it.message().contains(fault));
     ["a duplicate", "a restart"].into_iter().filter(is_seen).collect()
 }
 

@@ -1,9 +1,8 @@
 //! A lock with tokens that clients name in their writes, such as clients of a lease do: their calls repeat
 //! earlier answers.
 //!
-//! The workload generates writes with the placeholder token 0, and `repeats` fills in the token of an earlier
-//! response. `Promise::own` installs a custom history check, whose result is `Kept` or `Broken`.
-//! `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's calls.
+//! The workload generates writes with the placeholder token 0, and `reuse_response` fills in the token of an
+//! earlier response.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

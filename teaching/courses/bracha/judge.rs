@@ -1,19 +1,11 @@
 //! The parts of the lab `bracha`.
-//!
-//! Each public function checks one graded part of the student's code.
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
-//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
-//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
-//! n seeds with faults. `RECORDED` compares results in generated states with the reference solution's: safety
-//! or progress depends on its *rules*, but not on its *details*.
 use synod_byzantine::bracha::{self, BrachaEvent, BrachaMessage, Config, Name, Values, Watch, watch};
 use synod_lab::{
     Byzantine, Disagreement, Draws, Invariants, Simulated, Tolerance,
     film::{Captions, Described, MAX_CELLS, Row, StateRenderer},
     protocol::*,
 };
-use synod_teaching_judge::{Done, Trial, Verdict, counted, holds, script};
+use synod_teaching_judge::{Done, Trial, Verdict, check_claim, counted, script};
 
 mod states;
 
@@ -50,7 +42,7 @@ pub fn a_server_echoes_once(_: &Trial) -> Verdict {
             "n3 received the echo of n2, but n2 lost it in a crash",
         )
     })?;
-    holds(|| {
+    check_claim(|| {
         let mut server = Alone::new(4);
         server.hears(1, Sent::Send { number: 1, value: 10 });
         let sent = server.hears(1, Sent::Send { number: 1, value: 20 });
@@ -59,7 +51,7 @@ pub fn a_server_echoes_once(_: &Trial) -> Verdict {
 }
 
 pub fn quorums_fit_every_size(_: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         (4..=40).try_for_each(|nodes| {
             let (n, config) = (nodes as usize, Config::new(nodes));
             let (f, quorum) = (config.faulty(), config.echo_quorum());
@@ -83,7 +75,7 @@ pub fn quorums_fit_every_size(_: &Trial) -> Verdict {
 
 /// With n > 3f + 1, several pairs of thresholds are correct. The part about details asks for the smallest.
 pub fn nobody_is_left_out(_: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         (4..=10).try_for_each(|nodes| {
             let (f, mut server, mut ready_at) = (Config::new(nodes).faulty(), Alone::new(nodes), None);
             others(nodes).zip(1..).try_for_each(|(from, count)| {
@@ -180,8 +172,7 @@ impl Algorithm for Bracha {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
-/// shows a node's state in the timeline.
+/// Connects the lab to the simulator.
 impl Simulated for Bracha {
     const KINDS: &'static [&'static str] = &["Send", "Echo", "Ready", "Has"];
 

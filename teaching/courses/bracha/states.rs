@@ -1,11 +1,5 @@
 //! Generated states for the lab `bracha`. At most f servers lie in each, and all correct ones but n2 vote for
 //! one value.
-//!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves. The
-//! feedback puts backticks around the names in `RECORDED`.
 use std::collections::BTreeSet;
 
 use synod_byzantine::bracha::{Config, Log, Name, Record};

@@ -1,15 +1,10 @@
 //! The parts of the lab `clocks`. The judge keeps the past of each event as a set, and needs no clock for
 //! that.
-//!
-//! Each public function checks one graded part of the student's code.
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
-//! `deliver(from, to, kind)`. `sweep(n)` simulates n seeds with faults.
 use std::{cmp::Ordering, collections::BTreeSet, fmt::Display};
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Config, Guarantee, View, Watch};
 use synod_lab::{Disagreement, Draws, Invariants, Simulated, Tolerance, differing, film, protocol::*};
-use synod_teaching_judge::{Trial, Verdict, counted, holds, script};
+use synod_teaching_judge::{Trial, Verdict, check_claim, counted, script};
 use synod_vector_clock::{CausalBuffer, CausalMessage, Dot, LamportClock, ProcessId, VectorClock};
 
 const PROCESSES: usize = 3;
@@ -110,7 +105,7 @@ fn for_runs(trial: &Trial, judge: impl Fn(&[Happening]) -> Result<(), String>) -
     let mut events = Vec::new();
     for (at, receives) in EXAMPLE {
         add(&mut events, at, receives);
-        holds(|| judge(&events))?;
+        check_claim(|| judge(&events))?;
     }
     trial.cases(300, |nth, draws| {
         let mut events: Vec<Happening> = Vec::new();
@@ -154,7 +149,7 @@ fn told(claim: &str, events: &[Happening], stamps: &[impl Display]) -> Result<()
 
 pub fn one_sender_keeps_its_order(trial: &Trial) -> Verdict {
     let overtaken = [Arrive(1, 2), Arrive(1, 2), Arrive(1, 1), Arrive(1, 0), Arrive(1, 0), Arrive(1, 2)];
-    holds(|| Group::scripted(&[&[Post(0); 3][..], &overtaken].concat()))?;
+    check_claim(|| Group::scripted(&[&[Post(0); 3][..], &overtaken].concat()))?;
     trial.cases(300, |nth, draws| Group::run(1, 2 + nth / 15, draws))
 }
 
@@ -178,7 +173,7 @@ pub fn causes_are_delivered_first(trial: &Trial) -> Verdict {
     let to_p3 = [Post(0), Arrive(1, 0), Post(1), Post(2), Arrive(2, 1), Post(0), Arrive(2, 3), Arrive(2, 0)];
     let from_p3 =
         [Post(2), Arrive(0, 4), Arrive(0, 2), Arrive(0, 1), Arrive(1, 3), Arrive(1, 4), Arrive(1, 2)];
-    holds(|| Group::scripted(&[&to_p3[..], &from_p3].concat()))?;
+    check_claim(|| Group::scripted(&[&to_p3[..], &from_p3].concat()))?;
     trial.cases(1000, |nth, draws| Group::run(PROCESSES, 4 + nth / 45, draws))
 }
 
@@ -306,8 +301,7 @@ impl Algorithm for Broadcast {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
-/// shows a node's state in the timeline.
+/// Connects the lab to the simulator.
 impl Simulated for Broadcast {
     fn request(client: ClientId, nth: u64, _: &mut Draws) -> u64 {
         u64::from(client.0) << 32 | nth

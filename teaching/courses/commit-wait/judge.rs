@@ -3,14 +3,6 @@
 //! n1 holds x, and n2 holds y. In scripts and in the model checker, the clock of n1 is ahead by ε, and that
 //! of n2 is behind by ε.
 //!
-//! Each public function checks one graded part of the student's code.
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
-//! `retry(client, node)`. To *settle* is to deliver messages until none is in flight. `sweep(n)` simulates n
-//! seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED` compares results in
-//! generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
-//! *details*.
-//!
 //! The algorithm is Spanner's (Corbett et al., 2012). ε is the uncertainty of a clock, `earliest` is its
 //! reading minus ε, and timestamps count microseconds.
 //!
@@ -19,7 +11,7 @@ use std::{ops::Range, time::Duration};
 
 use synod_model_check::{Budget, Scope};
 use synod_teaching_judge::{
-    Trial, Verdict, counted, explore_up_to_limit, holds,
+    Trial, Verdict, check_claim, counted, explore_up_to_limit,
     library::{
         film::{Captions, Described, StateRenderer},
         *,
@@ -75,7 +67,7 @@ pub fn a_write_is_answered(_: &Trial) -> Verdict {
 }
 
 pub fn the_wait_is_long_enough(_: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         a_late_vote_needs_no_wait()?;
         let at = Timestamp(100_000);
         for earliest in [86_000, 99_999, 100_000].map(Timestamp) {
@@ -107,7 +99,7 @@ fn a_late_vote_needs_no_wait() -> Result<(), String> {
 }
 
 pub fn the_timestamp_undercuts_nothing(_: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         for (start, last_prepare, floor, least) in
             [(9, None, 3, 9), (9, Some(5), 3, 9), (5, Some(9), 3, 9), (5, Some(3), 9, 10), (9, None, 9, 10)]
         {
@@ -126,7 +118,7 @@ pub fn the_timestamp_undercuts_nothing(_: &Trial) -> Verdict {
 }
 
 pub fn a_read_is_served_when_it_is_safe(_: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         let (writer, floor) = (prepared(Timestamp(5), 1), Record::Floor(Timestamp(9)));
         let busy = (node(EPSILON, &[writer, floor.clone()]), "a writer of key 0 is prepared at 5");
         let idle = (node(EPSILON, &[floor]), "nothing is prepared");
@@ -228,9 +220,7 @@ impl<const HAS_INVARIANTS: bool> Algorithm for Wait<HAS_INVARIANTS> {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
-/// shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its
-/// error. `promise` checks the clients' history.
+/// Connects the lab to the simulator.
 impl<const HAS_INVARIANTS: bool> Simulated for Wait<HAS_INVARIANTS> {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
         clients::Mix::USUAL.request(client, nth, draws)

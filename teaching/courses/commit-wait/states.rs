@@ -1,10 +1,5 @@
 //! Generated states for the lab `commit-wait`. The server is n1, which has the keys 0, 2, 4 and 6.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client.
-//!
 //! The algorithm is Spanner's (Corbett et al., 2012). ε is the uncertainty of a clock, `earliest` is its
 //! reading minus ε, and timestamps count microseconds.
 //!

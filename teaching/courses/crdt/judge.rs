@@ -6,17 +6,17 @@ use std::{collections::BTreeSet, fmt::Debug};
 
 use crdt::{Counter, Register, Replica, Set};
 use synod_lab::Draws;
-use synod_teaching_judge::{Done, Trial, Verdict, holds};
+use synod_teaching_judge::{Done, Trial, Verdict, check_claim};
 
 pub fn a_counter_counts_alone(_: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         let mut run = Run::<Counter>::default();
         [3, 4, -9, 1, -2].into_iter().try_for_each(|by| run.update(1, by))
     })
 }
 
 pub fn counters_converge(trial: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         let mut run = Run::<Counter>::default();
         run.update(1, 3)?;
         run.update(2, 4)?;
@@ -34,7 +34,7 @@ pub fn counters_converge(trial: &Trial) -> Verdict {
 pub fn a_later_write_wins(trial: &Trial) -> Verdict {
     // Neither the number of a replica nor the order of the letters may decide.
     for (first, second, letters) in [(2, 1, ['x', 'm', 'c']), (1, 2, ['c', 'm', 'x'])] {
-        holds(|| {
+        check_claim(|| {
             let mut run = Run::<Register>::default();
             run.update(first, letters[0])?;
             run.update(first, letters[1])?;
@@ -49,7 +49,7 @@ pub fn a_later_write_wins(trial: &Trial) -> Verdict {
 }
 
 pub fn registers_converge(trial: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         let mut run = Run::<Register>::default();
         let writes = [(1, 'b'), (2, 'a'), (3, 'c'), (1, 'd')];
         writes.into_iter().try_for_each(|(replica, letter)| run.update(replica, letter))?;
@@ -59,7 +59,7 @@ pub fn registers_converge(trial: &Trial) -> Verdict {
 }
 
 pub fn a_removal_removes_what_it_saw(_: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         let mut run = Run::<Set>::default();
         run.update(1, Change::Add('a'))?;
         run.join(2, 1)?;
@@ -67,7 +67,7 @@ pub fn a_removal_removes_what_it_saw(_: &Trial) -> Verdict {
         run.join(1, 3)?;
         run.join(2, 1)
     })?;
-    holds(|| {
+    check_claim(|| {
         let mut run = Run::<Set>::default();
         run.update(1, Change::Add('a'))?;
         run.join(2, 1)?;
@@ -79,7 +79,7 @@ pub fn a_removal_removes_what_it_saw(_: &Trial) -> Verdict {
 }
 
 pub fn sets_converge(trial: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         let mut run = Run::<Set>::default();
         run.update(1, Change::Add('a'))?;
         run.update(1, Change::Add('b'))?;
@@ -97,7 +97,7 @@ pub fn sets_converge(trial: &Trial) -> Verdict {
 }
 
 pub fn a_set_stays_small(trial: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         let mut run = Run::<Set>::default();
         run.update(1, Change::Add('a'))?;
         run.join(2, 1)?;

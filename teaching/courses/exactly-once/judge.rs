@@ -1,12 +1,6 @@
 //! The parts of the lab `exactly-once`.
 //!
-//! Each public function checks one graded part of the student's code. n1 is the server, which sells numbered
-//! tickets. The other nodes are stubs, which carry calls to it.
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`,
-//! `deliver(from, to, kind)` and `retry(client, node)`. To *settle* is to deliver messages until none is in
-//! flight. `crash(node, 9)` loses up to 9 of the last records, except those that a delivered message waited
-//! for. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster for the model checker.
+//! n1 is the server, which sells numbered tickets. The other nodes are stubs, which carry calls to it.
 use exactly_once::{Buy, MOST_SESSIONS, Msg, Outcome, Peer, SERVER, Timeout};
 use synod_lab::{Draws, Invariants, Simulated, Tolerance, protocol::*};
 use synod_model_check::{Budget, Scope};
@@ -176,8 +170,7 @@ impl Algorithm for Tickets {
     fn config(_: u32) {}
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `typed`
-/// parses a request in the debugger, with examples as its error.
+/// Connects the lab to the simulator.
 impl Simulated for Tickets {
     fn request(_: ClientId, _: u64, _: &mut Draws) -> Buy {
         Buy

@@ -1,6 +1,6 @@
 //! The parts of the lab `lease-lock`. They check the actions of `src/Lease.tla`, its properties, and then the
 //! program against it.
-use synod_teaching_judge::{Trial, Verdict, holds};
+use synod_teaching_judge::{Trial, Verdict, check_claim};
 
 use crate::{
     actions::{check_action, check_init, check_next},
@@ -55,6 +55,6 @@ pub fn the_program_follows_the_spec(trial: &Trial) -> Verdict {
         part(trial)
             .map_err(|story| story.after("your spec can test the program once its actions are right:"))?;
     }
-    holds(driver::test_program)?;
-    holds(driver::test_two_values)
+    check_claim(driver::test_program)?;
+    check_claim(driver::test_two_values)
 }

@@ -1,15 +1,12 @@
 //! The parts of the lab `linearizability`. Synod's own checker says which answers are right.
 //!
-//! Each public function checks one graded part of the student's code. The student writes `can_be_next`,
-//! `explains`, `linearize` and `broken_keys`. An order *explains* a history if it is a linearization of it.
-//! `holds` turns an error or a panic into feedback, and `trial.cases(n, ..)` does so for n random cases,
-//! which grow with `nth`.
+//! The student writes `can_be_next`, `explains`, `linearize` and `broken_keys`.
 use std::collections::BTreeSet;
 
 use linearizability::{Call, INITIAL, Model, Op, Output, broken_keys, can_be_next, explains, linearize};
 use synod_lab::Draws;
 use synod_linearizability as library;
-use synod_teaching_judge::{Done, Trial, Verdict, holds};
+use synod_teaching_judge::{Done, Trial, Verdict, check_claim};
 
 pub fn real_time_limits_the_order(trial: &Trial) -> Verdict {
     for_examples(|history| {
@@ -91,7 +88,7 @@ pub fn the_search_does_not_repeat_itself(trial: &Trial) -> Verdict {
     let mut history: Vec<Call> =
         (1..=10).map(|nth| call(Op::Write(nth), nth, 10 + nth, Output::Written)).collect();
     history.extend([call(Op::Read, 21, 22, Output::Value(4)), call(Op::Read, 23, 24, Output::Value(7))]);
-    holds(|| is_decided(&history))
+    check_claim(|| is_decided(&history))
         .map_err(|story| story.after("ten writes overlap, and two reads after them disagree:"))?;
     let long = trial.cases(10, |_, draws| is_decided(&doubtful(200, 0.0, draws)));
     long.map_err(|story| story.after("in a history of 200 calls, of which at most 3 overlap:"))
@@ -102,7 +99,7 @@ pub fn each_register_is_checked_by_itself(trial: &Trial) -> Verdict {
     // Only y is read too late. The calls on x and z would be wrong if they were on one register.
     let on = |key, call| Call { key, ..call };
     let history = [write(1, 1, 2), on('z', read(0, 3, 4)), on('y', write(2, 5, 6)), on('y', read(0, 7, 8))];
-    holds(|| keys_are_found(&history, &['y'].into()))?;
+    check_claim(|| keys_are_found(&history, &['y'].into()))?;
     trial.cases(300, |nth, draws| {
         let (mut history, mut expected) = (Vec::new(), BTreeSet::new());
         for (offset, key) in (0..).zip(['x', 'y', 'z']) {
@@ -155,7 +152,7 @@ fn for_examples(judge: impl Fn(&[Call]) -> Done) -> Verdict {
         &[unanswered(write(1, 1, 0)), read(0, 2, 3)],
         &[read(1, 1, 2), unanswered(write(1, 3, 0))],
     ];
-    examples.into_iter().try_for_each(|history| holds(|| judge(history)))
+    examples.into_iter().try_for_each(|history| check_claim(|| judge(history)))
 }
 
 /// Compares `linearize` with the verdict of the library. Any order is accepted that explains the history.

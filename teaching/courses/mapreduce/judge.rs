@@ -1,21 +1,15 @@
 //! The parts of the lab `mapreduce`. n1 is the coordinator. The scripts leave it to the solution which worker
 //! gets which task.
 //!
-//! Each public function checks one graded part of the student's code. A *region* is the output of one map
-//! task for one reduce task. Section numbers refer to Dean & Ghemawat (2004).
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
-//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
-//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
-//! n seeds with faults. `RECORDED` compares results in generated states with the reference solution's: safety
-//! or progress depends on its *rules*, but not on its *details*.
+//! A *region* is the output of one map task for one reduce task. Section numbers refer to Dean & Ghemawat
+//! (2004).
 use std::collections::BTreeMap;
 
 use synod_mapreduce::{
     Config, Ledger, MapReduceEvent, Phase, Timer, View, Watch, sequential,
     text::{Program, TextJob},
 };
-use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, holds, library::*, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, check_claim, counted, library::*, script};
 
 // `borrows` in lab.toml brings these two files.
 #[rustfmt::skip]
@@ -33,7 +27,7 @@ const WORDS: [&str; 8] = ["red", "green", "blue", "black", "white", "grey", "pin
 pub fn words_are_counted(trial: &Trial) -> Verdict {
     for program in [Program::WordCount, Program::InvertedIndex] {
         let splits = vec![vec!["red red green".into(), "red".into()], vec!["blue red".into()]];
-        holds(|| gives_its_output(&TextJob { program, splits, partitions: 2 }))?;
+        check_claim(|| gives_its_output(&TextJob { program, splits, partitions: 2 }))?;
     }
     trial.cases(200, |nth, draws| {
         let size = 1 + nth / 20;
@@ -47,7 +41,7 @@ pub fn words_are_counted(trial: &Trial) -> Verdict {
         let program = if nth % 2 == 0 { Program::WordCount } else { Program::InvertedIndex };
         gives_its_output(&TextJob { program, splits, partitions: 1 + draws.below(3) as u32 })
     })?;
-    holds(|| {
+    check_claim(|| {
         let job = TextJob { program: Program::WordCount, splits: vec![vec![WORDS.join(" ")]], partitions: 3 };
         let busy = sequential(&job).outputs.iter().filter(|output| !output.is_empty()).count();
         if busy > 1 { Ok(()) } else { Err("one of three reduce tasks gets all eight words".into()) }
@@ -333,9 +327,7 @@ impl Algorithm for MapReduce {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages.
-/// `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state in the timeline. `typed`
-/// parses a request in the debugger, with examples as its error. `promise` checks the clients' history.
+/// Connects the lab to the simulator.
 impl Simulated for MapReduce {
     forward! {
         promise: clients::promise(),

@@ -1,10 +1,4 @@
 //! The parts of the lab `overload`. n1 is the caller, and n2 is the server.
-//!
-//! Each public function checks one graded part of the student's code.
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`. To
-//! *settle* is to deliver messages until none is in flight. `RECORDED` compares results in generated states
-//! with the reference solution's: safety or progress depends on its *rules*, but not on its *details*.
 use std::time::Duration;
 
 use synod_rpc::{
@@ -12,7 +6,7 @@ use synod_rpc::{
     Work, policies::Order,
 };
 use synod_teaching_judge::{
-    Script, Trial, Verdict, counted, holds,
+    Script, Trial, Verdict, check_claim, counted,
     library::{
         film::{Captions, Described, MAX_CELLS, Rank, Role, Roles, Row, StateRenderer},
         *,
@@ -72,7 +66,7 @@ pub fn a_full_queue_refuses_at_once(_: &Trial) -> Verdict {
 }
 
 pub fn deadlines_are_kept(_: &Trial) -> Verdict {
-    holds(|| {
+    check_claim(|| {
         let (config, mut out) =
             (Config { deadline: Some(MS(2_000)), ..Config::new(2) }, Effects::<Rpc>::default());
         let at = |ms| Time::ZERO.after(MS(ms));
@@ -144,7 +138,7 @@ pub fn the_service_recovers(trial: &Trial) -> Verdict {
     for seed in trial.seeds(1) {
         let run = synod_simulator::Config::new(seed).with_scenario(outage.clone());
         for (remedy, config) in &remedies {
-            holds(|| {
+            check_claim(|| {
                 let outcome =
                     simulate::<Service>(&run, config.clone(), &mut ()).map_err(|error| error.to_string())?;
                 outcome.violation.map_or(Ok(()), |violation| Err(violation.to_string()))?;
@@ -193,9 +187,7 @@ impl Algorithm for Service {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
-/// shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its
-/// error.
+/// Connects the lab to the simulator.
 impl Simulated for Service {
     fn request(_: ClientId, _: u64, _: &mut Draws) -> Work {
         Work

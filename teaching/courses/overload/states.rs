@@ -1,9 +1,4 @@
 //! Generated states for the lab `overload`.
-//!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client. The feedback puts backticks around the names in `RECORDED`.
 use std::time::Duration;
 
 use synod_lab::{Draws, protocol::*};

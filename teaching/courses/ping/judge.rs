@@ -1,11 +1,6 @@
 //! The parts of the lab `ping`.
 //!
-//! Each public function checks one graded part of the student's code. The server that a client asks pings all
-//! the others, and answers when each has sent a pong.
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
-//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `sweep(n)`
-//! simulates n seeds with faults. A `Scope` is a small cluster for the model checker.
+//! The server that a client asks pings all the others, and answers when each has sent a pong.
 use std::collections::BTreeSet;
 
 use ping::{IsEverybodyThere, Msg, Server, Timeout, Yes};
@@ -88,8 +83,7 @@ impl Algorithm for RollCall {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `typed`
-/// parses a request in the debugger, with examples as its error.
+/// Connects the lab to the simulator.
 impl Simulated for RollCall {
     fn request(_: ClientId, _: u64, _: &mut Draws) -> IsEverybodyThere {
         IsEverybodyThere

@@ -4,7 +4,7 @@
 //! Ousterhout (2014).
 use synod_kv::{Command, Value};
 use synod_raft::{Body, Index, Members, Request, Response, Settings, Timer};
-use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, script};
+use synod_teaching_judge::{Done, Trial, Verdict, check_claim, library::*, script};
 
 // `borrows` in lab.toml brings these files.
 #[rustfmt::skip]
@@ -39,7 +39,7 @@ pub fn a_joint_quorum_has_two_majorities(_: &Trial) -> Verdict {
         (&joint, &[3, 4, 5], false),
         (&joint, &[1, 2, 3], false),
     ];
-    holds(|| {
+    check_claim(|| {
         cases.iter().try_for_each(|(members, servers, is_quorum)| {
             match members.is_quorum(|id| servers.contains(&id.0)) == *is_quorum {
                 true => Ok(()),

@@ -9,7 +9,7 @@ use std::{
 };
 
 use synod_raft::{Timer, invariants, invariants::Checked};
-use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, plant, script};
+use synod_teaching_judge::{Done, Trial, Verdict, check_claim, library::*, plant, script};
 
 // `borrows` in lab.toml brings these files.
 #[rustfmt::skip]
@@ -100,7 +100,7 @@ fn depose_a_leader(cluster: &mut Cluster<'_>) -> Done {
 
 fn judges_examples(property: Property, examples: &[examples::Example]) -> Verdict {
     examples.iter().try_for_each(|&(one, other, is_right)| {
-        holds(|| {
+        check_claim(|| {
             let (checked, [first, second]) = match property {
                 Property::OfTwo(holds) => {
                     let (one, other) = (one.server(1), other.server(2));

@@ -1,6 +1,6 @@
 //! The parts of the lab `raft-tests`. Each runs one test twice: on the correct Raft, and on one with a bug of
 //! `raft/mutants/raft.toml`.
-use synod_teaching_judge::{Trial, Verdict, holds, plant};
+use synod_teaching_judge::{Trial, Verdict, check_claim, plant};
 
 pub fn only_a_majority_elects(_: &Trial) -> Verdict {
     catches(raft_tests::only_a_majority_elects, "minority-quorum")
@@ -33,12 +33,12 @@ fn catches(test: fn(), bug: &'static str) -> Verdict {
         test();
         Ok(())
     };
-    holds(passes).map_err(|story| story.after("your test fails on the correct Raft:"))?;
+    check_claim(passes).map_err(|story| story.after("your test fails on the correct Raft:"))?;
     plant(Some(bug));
-    if holds(passes).is_err() {
+    if check_claim(passes).is_err() {
         return Ok(());
     }
-    holds(|| {
+    check_claim(|| {
         test();
         Err("your test also passes on a Raft that breaks this rule: it never reaches a state where the rule matters, or does not assert on it".into())
     })

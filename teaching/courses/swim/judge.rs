@@ -1,12 +1,6 @@
 //! The parts of the lab `swim`.
 //!
-//! Each public function checks one graded part of the student's code. Section numbers refer to Das, Gupta and
-//! Motivala (2002).
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `deliver(from, to, kind)`. To
-//! *settle* is to deliver messages until none is in flight. `sweep(n)` simulates n seeds with faults.
-//! `RECORDED` compares results in generated states with the reference solution's: safety or progress depends
-//! on its *rules*, but not on its *details*.
+//! Section numbers refer to Das, Gupta and Motivala (2002).
 use synod_gossip::swim::{
     Config, Request,
     State::{self, Alive, Failed, Suspect},
@@ -86,7 +80,7 @@ pub fn a_suspect_refutes(_: &Trial) -> Verdict {
         cluster.settle()?;
         holds(cluster, 1, 2, Alive, 2)
     })?;
-    synod_teaching_judge::holds(|| {
+    synod_teaching_judge::check_claim(|| {
         let n1 = told(&[(1, Suspect, 0), (1, Suspect, 0), (1, Alive, 1)]);
         let wrong =
             "n1 hears that it is suspect@0, twice, and then that it is alive@1; it should stay alive@1";
@@ -133,7 +127,7 @@ pub fn accusers_are_counted(_: &Trial) -> Verdict {
         }
         cluster.expect(has_both(cluster, 1), "n1 has heard that n2 accuses n3 too, and should count both")
     })?;
-    synod_teaching_judge::holds(|| {
+    synod_teaching_judge::check_claim(|| {
         let mut n1 = told(&[(2, Suspect, 1), (2, Suspect, 0)]);
         n1.suspect(NodeId(2), 0, &mut Effects::default());
         let has_one = n1.suspicions.get(&NodeId(2)).is_some_and(|it| it.accusers.len() == 1);
@@ -205,9 +199,7 @@ impl Algorithm for Group {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
-/// shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its
-/// error.
+/// Connects the lab to the simulator.
 impl Simulated for Group {
     fn request(_: ClientId, _: u64, _: &mut Draws) -> Request {
         Request::Members

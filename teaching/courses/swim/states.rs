@@ -1,9 +1,4 @@
 //! Generated states for the lab `swim`.
-//!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client.
 use std::collections::BTreeSet;
 
 use synod_gossip::swim::{

@@ -1,7 +1,4 @@
 //! The feedback that explains to a student why a part fails.
-//!
-//! A *part* is one graded check of a course lab. A `Subject` is the algorithm with its types erased, and a
-//! `Counterexample` is a replayable run of it. `recording` captures what the student's code prints.
 use std::{
     panic::{self, AssertUnwindSafe},
     sync::{Mutex, Once, PoisonError},
@@ -113,9 +110,15 @@ impl From<String> for Story {
 ///
 /// # Errors
 /// The error or panic message of `claim`, with the output of the student's code.
-pub fn holds(claim: impl FnOnce() -> Result<(), String>) -> Verdict {
+pub fn check_claim(claim: impl FnOnce() -> Result<(), String>) -> Verdict {
     let (result, printed) = recording(|| caught(claim).flatten());
     result.map_err(|why| Story::from(why).with_printed(&printed))
+}
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `check_claim`")]
+pub fn holds(claim: impl FnOnce() -> Result<(), String>) -> Verdict {
+    check_claim(claim)
 }
 
 /// The message of the first panic since [`caught`] began, on any thread.

@@ -20,16 +20,16 @@ pub(crate) const FLOOD: &str = "No flood of messages";
 const DESCRIBED: u64 = 1_000;
 const QUOTED: u64 = 8;
 
-/// Adds a limit to a lab's invariants: a run fails when its nodes have handled `most_messages`. If they
+/// Adds a limit to a lab's invariants: a run fails when its nodes have handled `max_messages`. If they
 /// answer each other without end, the feedback draws that loop.
 ///
 /// Choose at least five times the most that the reference needs for any seed.
 pub fn counted<A: Simulated>(
-    most_messages: u64,
+    max_messages: u64,
     invariants: impl Observer<A::Node> + Clone + 'static,
 ) -> Box<dyn Invariants<A::Node>> {
     let counter = Counter::<A> {
-        limit: most_messages,
+        limit: max_messages,
         tally: Tally::default(),
         chains: Chains::if_searched(),
         algorithm: PhantomData,

@@ -1,7 +1,4 @@
 //! The program that `cargo test` runs in a student's project, and that the grader runs for each part.
-//!
-//! A *part* is one graded check of a course lab. It *holds* if it passes, and otherwise returns a `Story`,
-//! which is the feedback for the student.
 use std::{
     collections::BTreeMap,
     env, fs, io,

@@ -10,12 +10,14 @@
 //! | many clusters under faults | [`Trial::sweep`] |
 //! | every interleaving of a small cluster | [`explore`] |
 //! | a limit in virtual time, or a count | [`timed`] |
-//! | a plain function or a data type | [`holds`], [`Trial::cases`] |
+//! | a plain function or a data type | [`check_claim`], [`Trial::cases`] |
 //!
 //! No verdict depends on the wall clock or on the number of cores. [`main`] is the program that `cargo test`
 //! runs in a student's project.
 mod feedback;
-pub use feedback::{CLAIM, Story, Verdict, holds};
+#[allow(deprecated, reason = "released judges call this name")]
+pub use feedback::holds;
+pub use feedback::{CLAIM, Story, Verdict, check_claim};
 
 mod trial;
 pub use trial::{Sweep, Trial, explore, explore_up_to_limit, timed};

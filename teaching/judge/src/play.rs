@@ -1,7 +1,4 @@
 //! `cargo lab play`: opens the debugger on a cluster that runs the student's functions.
-//!
-//! A *part* is one graded check of a course lab. Its failure (`Story`) may include a run to replay. A
-//! *subject* is the algorithm that a part has run, and `session.told` is the debugger's status message.
 use anstream::{eprintln, println};
 use synod_cli_debugger::{Session, steps};
 use synod_cli_debugger_server::Server;

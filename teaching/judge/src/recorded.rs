@@ -15,7 +15,7 @@ use synod_lab::{
     simulator::Site,
 };
 
-use crate::{Verdict, feedback::caught, holds};
+use crate::{Verdict, check_claim, feedback::caught};
 
 /// The number of states for each scenario. They depend on no seed, because the recording is fixed.
 const STATES: usize = 1_000;
@@ -107,7 +107,7 @@ impl Recorded {
             };
             let shortest = (0..STATES).filter_map(|nth| Some((differing(nth)?.len(), nth))).min();
             // The case runs once more, so that the feedback has what the student's code prints in it.
-            shortest.map_or(Ok(()), |(_, nth)| holds(|| differing(nth).map_or(Ok(()), Err)))
+            shortest.map_or(Ok(()), |(_, nth)| check_claim(|| differing(nth).map_or(Ok(()), Err)))
         })
     }
 }

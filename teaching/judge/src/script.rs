@@ -44,10 +44,10 @@ pub fn script<A: Simulated>(
     let mut script = Script { world, outputs: &outputs, lines: Vec::new(), is_flooded: false };
     let failure = direct(&mut script).err();
     let expected = failure.map(|why| Violation::new(if script.is_flooded { FLOOD } else { CLAIM }, why));
-    // Replay the actions to check the consistency guarantee. `no_violation` is a placeholder for the
-    // violation.
-    let course = Schedule::Actions(script.lines);
-    let played = Counterexample { seed: None, nodes, node, violation: no_violation("a script"), course };
+    // Replay the actions to check the consistency guarantee.
+    let schedule = Schedule::Actions(script.lines);
+    let played =
+        Counterexample { seed: None, nodes, node, violation: no_violation("a script"), course: schedule };
     let replayed = (subject::<A>().replay)(&played, Until::default()).map_err(|error| error.to_string())?;
     match replayed.violation.or(expected) {
         Some(violation) => Err(Story::of(subject::<A>(), Counterexample { violation, ..played })),
@@ -240,17 +240,17 @@ impl<N: Node> Script<'_, N> {
         self.settle()
     }
 
-    /// Runs the cluster without faults until `holds` is true, and fails with `claim` if that does not happen.
-    /// All messages arrive, and whenever none is in flight, the timer that is due first fires.
-    pub fn run_until(&mut self, holds: impl Fn(&Self) -> bool, claim: &str) -> Done {
+    /// Runs the cluster without faults until `condition` is true, and fails with `claim` if that does not
+    /// happen. All messages arrive, and whenever none is in flight, the timer that is due first fires.
+    pub fn run_until(&mut self, condition: impl Fn(&Self) -> bool, claim: &str) -> Done {
         self.settle()?;
         for _ in 0..MAX_TIMEOUTS {
             let due = self.outputs.borrow().timers.iter().min_by_key(|(_, at)| **at).map(|(timer, _)| *timer);
-            let Some((node, timer)) = due.filter(|_| !holds(self)) else { break };
+            let Some((node, timer)) = due.filter(|_| !condition(self)) else { break };
             self.fire(node, timer)?;
             self.settle()?;
         }
-        self.expect(holds(self), claim)
+        self.expect(condition(self), claim)
     }
 
     /// Runs the cluster without faults until this client has the answer to its call.
@@ -343,8 +343,8 @@ impl<N: Node> Script<'_, N> {
 /// Observations.
 impl<N: Node> Script<'_, N> {
     /// Fails with `claim` unless it holds.
-    pub fn expect(&self, holds: bool, claim: &str) -> Done {
-        if holds { Ok(()) } else { Err(claim.to_owned()) }
+    pub fn expect(&self, condition: bool, claim: &str) -> Done {
+        if condition { Ok(()) } else { Err(claim.to_owned()) }
     }
 
     /// Returns the state of a node.

@@ -1,8 +1,4 @@
 //! The checks that use seeds or a search: sweeps, random cases, timed runs and model checking.
-//!
-//! A *part* is one graded check of a course lab. A `Story` is the feedback on its failure, and a `Subject` is
-//! the algorithm with its types erased. `draw` and `drawn_node` derive the settings of a run and of its nodes
-//! from a seed.
 use std::{
     cell::Cell,
     ops::Range,
@@ -22,11 +18,10 @@ use synod_lab::{
 use synod_model_check::Scope;
 
 use crate::{
-    Story, Verdict,
+    Story, Verdict, check_claim,
     endless::{Run, is_flood, shortest_loop},
     feedback::caught,
     flood::within,
-    holds,
 };
 
 /// The seeds and the threads with which a part is checked.
@@ -71,7 +66,9 @@ impl Trial {
     /// The error or panic message of the first case that fails.
     pub fn cases(&self, count: u64, case: impl Fn(u64, &mut Draws) -> Result<(), String>) -> Verdict {
         let mut cases = (0..).zip(self.seeds(count));
-        cases.try_for_each(|(nth, seed)| holds(|| case(nth, &mut Draws::new(seed, Site::Workload, 0, 0))))
+        cases.try_for_each(|(nth, seed)| {
+            check_claim(|| case(nth, &mut Draws::new(seed, Site::Workload, 0, 0)))
+        })
     }
 }
 
@@ -167,8 +164,7 @@ impl Sweep {
         let mut budget = SHRINKING_STEPS;
         while candidates.len() < MAX_SHRUNK && candidates.iter().all(|feedback| feedback.steps > SHORT) {
             let Some(violated) = self.first_violated(from..to)? else { break };
-            // A run that failed for flooding the network is too long to shrink. `within` gives `None` when
-            // the budget of steps runs out.
+            // A run that failed for flooding the network is too long to shrink.
             let may_shrink = self.shrinks && !is_flood(&violated.property);
             match may_shrink
                 .then(|| within(&mut budget, || self.shrink_seed(violated.seed)))
@@ -207,7 +203,7 @@ impl Sweep {
     /// flood of messages, it draws the loop.
     fn feedback_without_shrinking(
         &self,
-        Violated { seed, property, story }: &Violated,
+        Violated { seed, property, story: message }: &Violated,
         may_draw: bool,
     ) -> Story {
         let config = self.config(*seed);
@@ -224,11 +220,14 @@ impl Sweep {
         match ended.filter(|it| it.counts.steps <= MAX_DRAWN_STEPS).and_then(|it| it.violation) {
             Some(violation) => {
                 let nodes = config.nodes;
-                let course = Schedule::Timed(Box::new(config));
-                Story::of(self.subject, Counterexample { seed: None, nodes, node, violation, course })
+                let schedule = Schedule::Timed(Box::new(config));
+                Story::of(
+                    self.subject,
+                    Counterexample { seed: None, nodes, node, violation, course: schedule },
+                )
             }
             None => {
-                let text = format!("{}: {story}", Violation::heading_of(property, story));
+                let text = format!("{}: {message}", Violation::heading_of(property, message));
                 Story { property: Some(property.clone()), ..text.into() }
             }
         }
@@ -325,8 +324,8 @@ pub fn timed<A: Simulated, O: Observer<A::Node>>(
         return Ok(());
     };
     let nodes = config.nodes;
-    let course = Schedule::Timed(Box::new(config));
-    let found = Counterexample { seed: None, nodes, node: settings, violation, course };
+    let schedule = Schedule::Timed(Box::new(config));
+    let found = Counterexample { seed: None, nodes, node: settings, violation, course: schedule };
     // The description of the run would say "no faults" if a scenario injects them.
     Err(Story::drawn(subject::<A>(), found, false))
 }

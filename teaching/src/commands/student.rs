@@ -1,8 +1,4 @@
 //! The subcommands that a student runs in a project.
-//!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. In the other labs the student
-//! fills in functions, which the project's `cargo test` checks. A *part* is one graded check. `has_judge`
-//! says whether this program has the checker of the open labs built in.
 use std::{
     fs,
     io::{self, Write},

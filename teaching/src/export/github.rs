@@ -1,7 +1,5 @@
 //! The files of an exported repository that are for GitHub: the workflow that reports points, and the dev
 //! container.
-//!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust.
 use serde_json::json;
 
 use super::Options;

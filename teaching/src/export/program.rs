@@ -1,7 +1,7 @@
 //! The sources of a small `synod` that tests and grades labs, and has no algorithm and no solution.
 //!
-//! The program reads its labs from the folder [`LABS`], which is laid out like a checkout. For an *open* lab,
-//! in which the student writes a whole node, that folder has the parts and the starter code.
+//! The program reads its labs from the folder [`LABS`], which is laid out like a checkout. For an open lab,
+//! that folder has the parts and the starter code.
 use synod_teaching_sources::{Origin, Workspace, toml_line};
 use toml::{Table, Value};
 

@@ -1,8 +1,7 @@
 //! The repository that a class clones: one Cargo workspace, with a folder for each lab and one copy of
 //! Synod's library.
 //!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. The repository then has a program
-//! that tests it.
+//! With an open lab, the repository also has a program that tests the student's node.
 use std::path::Path;
 
 use synod_teaching_sources::Library;

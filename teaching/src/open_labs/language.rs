@@ -1,7 +1,4 @@
 //! The empty node, the library and the build of each language of an open lab.
-//!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. The *empty node* is the starter
-//! code.
 use std::{
     ffi::OsString,
     path::{Path, PathBuf},

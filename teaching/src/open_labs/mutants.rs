@@ -3,10 +3,6 @@
 //!
 //! A mutant must lose a part with the public seed, so that its grade does not depend on the secret. An
 //! equivalent one must keep all points.
-//!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and
-//! a solution *loses* it by failing. The *secret* is an instructor's text from which hidden seeds are
-//! derived. The public seed is 0.
 use serde::Deserialize;
 
 use super::{FOLDER, Grader, is_a_crash};

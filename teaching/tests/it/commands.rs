@@ -1,7 +1,4 @@
 //! The subcommands that build nothing, and what all subcommands refuse.
-//!
-//! `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr. `ping` is the first
-//! lab, and a *part* is one of its graded checks.
 use std::fs;
 
 use insta::assert_snapshot;

@@ -1,6 +1,4 @@
 //! These tests check the files of an exported repository. `grading` builds one.
-//!
-//! `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
 use std::{
     collections::{BTreeMap, HashSet},
     fs,

@@ -1,7 +1,4 @@
 //! How grades are printed, also if a student chose the name of the folder and a part of the feedback.
-//!
-//! A *part* is one graded check, and `of` its maximum points. Its `story` is the feedback on a failure, and
-//! `judged` is false if it was skipped.
 use serde_json::{Value, json};
 use synod_teaching::{Format, Grade, Scored};
 

@@ -1,8 +1,7 @@
 //! Submissions are built and graded: good ones, bad ones, and one in several ways. Most are of `ping`.
 //!
-//! The lab `ping` has 100 points in several *parts* (graded checks). The first one gives 10 and does not
-//! depend on `on_pong`, into which these tests insert their code. The last one gives 25, and is a *sweep* of
-//! random simulations. `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
+//! The lab `ping` has 100 points in several parts. The first one gives 10 and does not depend on `on_pong`,
+//! into which these tests insert their code. The last one gives 25, and is a sweep.
 use std::{
     env, fs,
     path::{Path, PathBuf},

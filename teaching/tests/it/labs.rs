@@ -1,9 +1,5 @@
 //! Every lab of `teaching/courses/` still fits the reference. Nothing is built here: `cargo lab check` does
 //! that.
-//!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
-//! the student writes. A *part* is one graded check. The part `…in_detail` covers differences from the
-//! reference that harm no client.
 use insta::assert_snapshot;
 use synod_teaching::{Bodies, Checkout, Lab, Project, Result};
 

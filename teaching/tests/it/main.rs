@@ -41,6 +41,7 @@ fn run_to_end(command: &mut Program) -> (Option<i32>, String, String) {
     (status.code(), text(stdout), text(stderr))
 }
 
+/// Runs `cargo lab`, and returns its exit code, stdout and stderr.
 fn lab(dir: &Path, line: &str) -> (Option<i32>, String, String) {
     run_to_end(&mut command(dir, line))
 }

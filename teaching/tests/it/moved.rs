@@ -1,6 +1,4 @@
 //! A project needs nothing of the machine on which it was started. `grading` builds one that was moved.
-//!
-//! `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
 use std::{fs, path::Path};
 
 use synod_teaching::Checkout;

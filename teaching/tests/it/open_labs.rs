@@ -1,8 +1,4 @@
 //! The open labs, as far as no compiler or interpreter is needed. `cargo lab check` grades them.
-//!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and
-//! a solution *loses* it by failing. `lab(dir, arguments)` runs `cargo lab`, and returns its exit code,
-//! stdout and stderr.
 use std::fs;
 
 use insta::assert_snapshot;

@@ -119,8 +119,7 @@ impl Export {
             variables.millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(DEFAULT_INTERVAL).max(MIN_INTERVAL);
         variables.limit_attempts(&mut traces, "OTEL_BSP_EXPORT_TIMEOUT");
         variables.limit_attempts(&mut metrics, "OTEL_METRIC_EXPORT_TIMEOUT");
-        // A node exports under several service names, such as its own and its clients'. `resources` has the
-        // OTLP attributes of each.
+        // A node exports under several service names, such as its own and its clients'.
         let resources = Resources::new(resource, &mut variables);
         variables.choice("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", &["cumulative"]);
         variables.warn_if_set(&["OTEL_BSP_MAX_EXPORT_BATCH_SIZE"], "not supported");
@@ -199,8 +198,6 @@ fn export_spans(
         match job {
             Job::Send(batch) if has_given_up => backlog.remove(&batch, batch.count),
             Job::Send(batch) => {
-                // `send_spans` retries until the collector takes the request, and returns the number of
-                // rejected spans, or why it gave up.
                 let rejected =
                     signal_sender.send_spans(|| encode_request(resources, &batch), &backlog.is_stopping);
                 has_given_up = rejected == Err(Unsent::Shutdown);
@@ -240,7 +237,6 @@ fn encode_request(resources: &Resources, batch: &Batch) -> EncodedSpans {
     const SCOPE_VERSION: u32 = 2;
     let encode = |(service, spans): (&Service, &Vec<u8>)| {
         let mut bytes = Vec::with_capacity(spans.len() + 1_000);
-        // `Fields` appends protobuf fields to the buffer.
         let mut resource_spans = Fields(&mut bytes);
         resource_spans.message(RESOURCE, |fields| {
             for (key, value) in resources.of(*service) {

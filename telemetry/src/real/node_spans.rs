@@ -5,13 +5,8 @@
 //! of its trace's root and links to its cause, so a trace has three levels however many hops it has. A call
 //! is one span, which includes the step that receives the request.
 //!
-//! The algorithm's `Narrator` names the spans, and assigns them to traces. It also reports what a message
-//! requests (`question`), the reply (`verdict`), changes of role (`turn`), and events for a trace's root
-//! (`milestones`). `OpenSpans` holds the unfinished spans.
-//!
-//! A packet carries a `Context`, which has the ids of its trace and span. Its optional `Headers` have W3C's
-//! `tracestate` and `baggage`, and an `ElectionNote`. The tracker that `OpenSpans::elections` returns builds
-//! each election's trace from those notes and the role changes.
+//! The algorithm's `Narrator` names the spans, and assigns them to traces. The trace of an election is built
+//! from the changes of role, and from the `ElectionNote` on each packet.
 use serde::Serialize;
 use synod_protocol::{
     Answer, Caller, Effect, Event as _, Input, Message as _, Node, NodeId, Step, StepKind, Time,

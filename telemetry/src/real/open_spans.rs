@@ -4,9 +4,6 @@
 //! Each activity, such as a client's call, has an OpenTelemetry trace. Its [`TraceKey`] gives its `TraceName`
 //! and the node that owns its root. Only calls and *attempts*, a node's own operations that can fail (such as
 //! elections), end with an outcome.
-//!
-//! A step is one run of a node's handler, and its outputs are the messages and replies among its effects. A
-//! `Context` has the fields of a W3C `traceparent`: the trace id, the span id and the sampling flag.
 use std::{
     collections::{BTreeMap, HashMap},
     fmt::Write as _,
@@ -497,7 +494,6 @@ impl OpenSpans {
             // reached.
             self.announcement_lost(&output, why);
         }
-        // `Asks` marks a candidate's request for a vote.
         if let Some(ElectionNote::Asks(id)) = output.note {
             self.elections.record_request_sent(id, output.to, output.scope.context, Time(end), loss);
         }

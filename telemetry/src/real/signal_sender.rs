@@ -118,7 +118,7 @@ impl SignalSender {
         let attempt_timeout = self.target.patience.answer;
         let timeout = attempt_timeout.min(self.target.time_left(began));
         let outcome = self.client.send(payload, timeout);
-        // `None` is a timeout, which is treated like a broken connection.
+        // A timeout is treated like a broken connection.
         let outcome = outcome.unwrap_or_else(|| Err(FailedAttempt::broken("it does not answer".to_owned())));
         let was_failing = std::mem::replace(&mut self.is_failing, outcome.is_err());
         let endpoint = self.target.endpoint();
@@ -134,7 +134,6 @@ impl SignalSender {
             self.log(format!("{endpoint} accepts {signal} again"));
         }
         let rejected = u64::try_from(partial_success.rejected_spans).unwrap_or(0);
-        // `printable` makes the collector's text one short line without control characters.
         match (rejected, &*printable(&partial_success.error_message)) {
             (0, "") => {}
             (0, why) => self.log(format!("{endpoint} warns about {signal}: {why}")),

@@ -1,10 +1,5 @@
 //! The summary trace of a client's call, from request to response: the servers that the client tried, and the
-//! nodes that they waited for.
-//!
-//! A summary is a tree of [`SummaryRow`]s, each of which becomes a span. It is derived from the run's
-//! [`MessageTraces`], in which a `Producer` span is a packet, and from their `summary_input`: the calls and
-//! the labels of replies that were collected during the run. A round is a wait for a quorum of broadcast
-//! votes, as in PBFT.
+//! nodes that they waited for. It is derived from the run's [`MessageTraces`].
 //!
 //! ```text
 //! the call
@@ -39,10 +34,7 @@ pub(super) fn summaries(
 }
 
 fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[SummaryRow]) -> SummaryRow {
-    // `call` is the key by which the call's rounds and tasks are looked up, and `trace` is the index of its
-    // message trace.
     let (call, trace) = &message_traces.summary_input.calls[nth];
-    // A `SpanIndex` is a trace and a position in it, and the root comes first.
     let root_index = (*trace, 0);
     let root = message_traces.span(root_index);
     let ends_call = |event: &&Event| ["returned", "gave_up"].contains(&&*event.name);
@@ -82,7 +74,6 @@ fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Sum
         .enumerate()
         .map(|(nth, index)| attempt_row(message_traces, *index, &root.events, end_of_attempt(nth)))
         .collect();
-    // A phase is the name of a round, which is also the kind of its requests.
     let (phases, rounds): (Vec<_>, Vec<_>) = message_traces.round_rows(call).unzip();
     // Each of these rows goes under the last attempt that began before it.
     for child in indirect_work(message_traces, root_index, call, end).into_iter().chain(rounds) {

@@ -25,7 +25,6 @@ pub(crate) struct RecordedTask {
 
 /// Returns a summary for each task that belongs to no call, with all its requests.
 pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> Vec<SummaryRow> {
-    // `call_index` has the trace keys of the clients' calls.
     let has_own_trace = |task: &&RecordedTask| !message_traces.call_index.contains_key(&*task.part_of.key());
     let summary = |task: &RecordedTask| {
         let mut row = task.row(message_traces, algorithm);

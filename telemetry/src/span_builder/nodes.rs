@@ -1,15 +1,11 @@
 //! The part of [`SpanBuilder`] that handles the steps of nodes: boots, inputs, outputs and crashes.
 //!
-//! The builder turns a simulated run into OpenTelemetry spans, one step at a time; `self.number` is the
-//! number of the current step. A step gets its span at once. Its messages may wait for an fsync, so each is
-//! kept as an `Output` until it is sent.
+//! The builder turns a simulated run into OpenTelemetry spans, one step at a time. A step gets its span at
+//! once. Its messages may wait for an fsync, so each is kept as an `Output` until it is sent.
 //!
 //! The algorithm's [`Narrator`] says to which trace a timer or a message belongs. It also labels requests,
 //! replies and changes of role. Those labels go into `summary_input`, from which shorter summary traces are
 //! built when the run ends.
-//!
-//! A `TraceKey` identifies a trace, and its `RootOwner` decides which service gets the root span. A trace is
-//! open while it awaits an outcome, such as a won election. A `plain` trace awaits none.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, NodeId, Step};
@@ -115,8 +111,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             }
         }
 
-        // A round is a wait for a quorum of broadcast votes, as in PBFT. One that serves no call is part of
-        // an election.
+        // A round that serves no call is part of an election.
         for round in self.narrator.rounds() {
             if round.calls.is_empty() {
                 narration.rounds.push(round);

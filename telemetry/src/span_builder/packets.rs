@@ -30,8 +30,6 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         cause: u64,
         effect: u32,
     ) -> Result<(), BuildSpansError> {
-        // `outputs` has each node's messages and replies that have not left yet, with the name, trace and
-        // parent for their spans.
         let waiting = self.outputs.get_mut(&node).and_then(|outputs| outputs.remove(&(cause, effect)));
         let current_step = self.number;
         let unknown = BuildSpansError::UnknownOutput { step: current_step, cause, effect };

@@ -1,8 +1,4 @@
 //! [`OpenTraces`]: the OpenTelemetry traces, with spans for packets and steps, that the span builder is filling.
-//!
-//! A [`TraceKey`] identifies the trace of one activity, such as a call or an election. Once the trace has
-//! begun, the builder refers to it by its index. The [`RootOwner`] is the node, the clients or the network,
-//! under whose service a span appears.
 use std::{
     borrow::Cow,
     collections::{BTreeMap, HashMap},

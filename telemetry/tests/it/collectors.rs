@@ -72,6 +72,7 @@ impl RequestLog {
         self.metrics.lock().expect("nobody panicked with it").clone()
     }
 
+    /// Returns the headers of each request as one text, with a line for each header.
     pub(crate) fn heads(&self) -> Vec<String> {
         self.heads.lock().expect("nobody panicked with it").clone()
     }

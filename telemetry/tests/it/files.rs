@@ -1,9 +1,5 @@
 //! The OTLP and Jaeger JSON files contain exactly the run's spans, and are deterministic.
 //!
-//! `spans_of(seed, &simulate(seed))` gives the spans of a toy election algorithm under faults. The module
-//! `normalized` converts spans to one comparable form: `from_otlp` and `from_jaeger` read the files, and
-//! `expected` converts the originals.
-//!
 //! In a file, the run begins at `Epoch::FILE`, the start of the year 2000. Each leader change has a summary
 //! trace in the service `toy`, and each call one in `clients`. The detailed traces are in services whose
 //! names end in ` messages`.

@@ -1,9 +1,6 @@
 //! The OTLP exporter delivers exactly the spans of a run to a collector, or reports what is missing.
 //!
-//! `grpc_collector` and `http_collector` start a mock collector, whose closure chooses the reply to the nth
-//! request. The mock explains its errors with "no room", and rejected spans with "too old". Sent and received
-//! spans are compared as `NormalizedSpan`s. A reply is `Accepts`, `Rejects(span_count)`,
-//! `GrpcError(code, retry_delay)`, `HttpStatus(status, headers)` or `Hangs`.
+//! The mock collectors explain their errors with "no room", and rejected spans with "too old".
 use std::{
     collections::BTreeMap,
     env,

@@ -1,13 +1,8 @@
 //! The message traces of elections, calls and crashes: traces with a `Producer` span for each packet, and a
 //! `Consumer` span for the step that received it.
 //!
-//! `ToyNode` elects one of three nodes, which replicates the clients' `add` calls in `Store` messages.
-//! `simulate(seed)` runs it under faults, and `spans_of` converts the steps to spans. A trace titled `life`
-//! covers a node from boot to crash.
-//!
-//! A trace's first span is its root, and `message_spans` lists the spans of all message traces. A span's
-//! `service` is an index into `spans.services`, which has names such as `toy-n1 messages` for a node and
-//! `clients messages` for all clients.
+//! `ToyNode` elects one of three nodes, which replicates the clients' `add` calls in `Store` messages. A
+//! trace titled `life` covers a node from boot to crash.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Step, StepKind, Time};

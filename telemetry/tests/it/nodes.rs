@@ -1,9 +1,7 @@
 //! A real node exports its spans and metrics to a collector in this process.
 //!
-//! `grpc_collector` and `http_collector` start a mock collector whose closure chooses each reply, and return
-//! its log of requests and its address. The steps come from 2 simulated seconds of a toy election algorithm
-//! (`ToyNode`). A `Narrator`, such as `toy::ToyNarrator`, names an algorithm's spans and reports its changes
-//! of role (`turn`). The mock explains its errors with "no room", and rejected spans with "too old".
+//! The steps come from 2 simulated seconds of a toy election algorithm. The mock collectors explain their
+//! errors with "no room", and rejected spans with "too old".
 use std::{
     sync::mpsc::{self, Receiver},
     time::Duration,

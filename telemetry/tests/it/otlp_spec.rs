@@ -1,9 +1,7 @@
 //! Tests that the exporter follows the OTLP specification when a collector does not accept a request.
 //!
-//! Each test exports the spans of a sample run (`deliver`) to a mock collector on a local port. The mock logs
-//! what it receives, and a `Script` chooses its reply to the nth request: `HttpOk(content_type, body)`,
-//! `HttpStatus(status, headers)` or `Accepts`. Its error responses say "no room". A target from `target_at`
-//! retries without delay.
+//! Each test exports the spans of a sample run to a mock collector on a local port, whose error responses say
+//! "no room".
 use std::{
     io::{self, Read, Write},
     net::{SocketAddr, TcpListener},
@@ -208,7 +206,6 @@ fn the_environment_chooses_json_compression_and_headers() {
         });
         deliver(&target.expect("it makes sense"), &spans).expect("it accepts");
         assert_received_run(&spans, &received.requests().split_off(before));
-        // `heads` has the headers of each request as one text, with a line for each header.
         let request_headers = received.heads().split_off(before);
         assert_eq!(received.heads().len(), received.requests().len());
         for header in [header, "x-key: a b"] {

@@ -1,13 +1,7 @@
 //! A real node retries its exports within a bounded queue, and a failing collector does not hold up its
 //! shutdown.
 //!
-//! `grpc_collector` and `http_collector` start a mock collector whose closure chooses the reply to the nth
-//! request. `start_export` returns an export and the lines of its log. Its `sink` queues a batch of spans,
-//! and its `meter` queues measurements.
-//!
-//! The mock explains its errors with "no room", and the duration in a `GrpcError` is the retry delay that the
-//! mock asks for. `export.dropped()` and `batch.count()` both count spans. `PROTOCOL` stands for the variable
-//! `OTEL_EXPORTER_OTLP_PROTOCOL`.
+//! The mock collectors explain their errors with "no room".
 use std::time::{Duration, Instant};
 
 use prost::Message;

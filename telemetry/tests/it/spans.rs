@@ -1,9 +1,4 @@
 //! The spans of a run are its packets and steps: no more, no fewer, and in one tree per trace.
-//!
-//! `simulate(seed)` runs a toy election algorithm under faults. `spans_of` and the crate's `build_spans`
-//! convert steps to spans, as a `SpanBuilder` does step by step; `toy::ToyNarrator` only supplies the names.
-//! A `Producer` span is a packet, and a `Consumer` span is the step that received it. `header(seed)`
-//! describes the run, as the first line of a trace file does.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -244,8 +239,6 @@ fn every_message_of_the_run_is_found_by_its_number_at_its_time() {
         let (packet, kind) = match &step.what {
             StepKind::Called { packet, .. } => (packet, "request"),
             StepKind::Sent { packet, cause, effect, .. } => {
-                // `cause` is the number of the step that sent the packet, and `effect` is an index into that
-                // step's effects.
                 match &steps[*cause as usize].what.effects()[*effect as usize] {
                     Effect::Send(_, message) => (packet, message.kind()),
                     _ => (packet, "answer"),

@@ -1,14 +1,8 @@
 //! Tests the summary traces, which show each leader change with its elections and votes, and how long each
 //! client call took.
 //!
-//! `simulate(seed)` runs a toy election algorithm on three nodes under faults, and `spans_of` converts its
-//! steps to spans. Each span of a summary is one row in a viewer. A row's first link leads to the detailed
-//! message trace, which has a span for each packet and step. The attribute `key::STORY` holds a trace's
-//! title. A packet's span is a `Kind::Producer`, and its receiving step a `Kind::Consumer`.
-//!
 //! The summaries of leader changes belong to the service `toy`, and those of calls to `clients`. The service
-//! of n1 is `toy-n1`, and that of its packets `toy-n1 messages`. `key::STEP` and `key::PACKET` hold the
-//! number of a step or packet in the run. Times are in nanoseconds.
+//! of n1 is `toy-n1`, and that of its packets `toy-n1 messages`.
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use synod_protocol::{Caller, Effect, Place, Step, StepKind, Time};

@@ -1,7 +1,6 @@
 //! Trace files round-trip, and the error for a bad file names the line.
 //!
-//! `simulate(seed)` returns the steps of a simulated run of a toy algorithm (`ToyNode`), and `header(seed)`
-//! its header. Lines count from 1 and the header comes first, so step n is on line n + 2.
+//! Lines count from 1 and the header comes first, so step n is on line n + 2.
 use std::io::BufReader;
 
 use insta::assert_snapshot;

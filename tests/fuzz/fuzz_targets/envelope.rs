@@ -4,8 +4,7 @@
 //! Every algorithm decodes the payload. Only Raft also handles the message: the others trust their peers, and
 //! may assert.
 //!
-//! A `Parcel` is a message as it arrives from a peer, `life` is a node's incarnation number, and a `Machine`
-//! is a type-erased node. Each one here is n1 in a cluster of five.
+//! Each node is n1 in a cluster of five.
 #![no_main]
 use std::{cell::RefCell, sync::LazyLock};
 

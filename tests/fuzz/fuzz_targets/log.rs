@@ -1,7 +1,6 @@
 //! Reads the input as a record in the log's codec, and as a segment of frames.
 //!
-//! A segment is one file of the write-ahead log. Its frames start at the offset `HEADER_BYTES`, and each has
-//! one record with its number and checksum. The record number 7 below is arbitrary.
+//! The record number 7 below is arbitrary.
 #![no_main]
 use std::{borrow::Cow, fmt::Debug, io, ops::Range};
 

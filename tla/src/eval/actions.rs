@@ -4,9 +4,6 @@
 //! In `Next == \E n \in Nodes : Send(n) \/ Retry(n)`, `Send` is an `Action`, and this mention of it is an
 //! `ActionSite`. If `Retry` uses `Send` too, that is a second site, whose parent is the site of `Retry`. A
 //! step that `Send(2)` produces is reported as a `Call`.
-//!
-//! The `Machine` holds the evaluator's state. While it generates a step, `entered` lists the sites on its
-//! way, the outermost first.
 use super::{
     Machine,
     compile::{Code, run_all},

@@ -7,8 +7,6 @@
 //!
 //! The compiler turns each expression into a closure (`Code`), and tracks the slots and operators that the
 //! closure reads (`Input`). Those tell whether an assignment to a variable can invalidate a cached value.
-//! `with_inputs` returns them for the part that it compiles, and `self.inputs` collects them for the
-//! enclosing expression.
 use std::{
     cell::{OnceCell, RefCell},
     collections::BTreeMap,
@@ -204,7 +202,7 @@ impl Compiler {
         let is_outermost = matches!(expr, Expr::Recursive(..));
         let has_enabled = self.definitions.enabled_formulas > enabled_before;
         // TLC evaluates arguments lazily, so it may evaluate them in another order than this engine, or not
-        // at all. `in_uncertain_order` marks such code, in which a failed `Assert` is no verdict.
+        // at all. A failed `Assert` in them is therefore no verdict.
         let (arguments, inputs) =
             self.with_inputs(|it| it.in_uncertain_order(|it| it.compile_all(arguments)));
         self.definitions.primed_calls += usize::from(inputs.iter().any(|it| self.is_primed(*it)));

@@ -1,9 +1,7 @@
 //! Compiles the TLA+ operators that build or enumerate sets into `Code`, the closures that run on the
 //! evaluator's `Machine`.
 //!
-//! The `S` of a binder `x \in S` becomes a `BindingSet`, which yields the `Elements` that are put into the
-//! slot of `x` in turn. New items count towards the memory limit (`charge_memory`) until the enclosing
-//! `with_memory_scope` ends.
+//! New items count towards the memory limit until the enclosing `with_memory_scope` ends.
 use super::{
     compile::{Closure, Code, Compiler, Predicate, run_all},
     machine::{EvalResult, Machine, fail, undefined},

@@ -5,10 +5,6 @@
 //! the slots `0..n` have the current state, `n..2n` the next state, and later ones the other names. The
 //! compiler also finds the slots that each expression reads, so that its value can be cached while those are
 //! unchanged.
-//!
-//! A closure stops with `invalid` or `mismatch` (a value of the wrong type) for a mistake in the spec that
-//! TLC reports too. `undefined` instead leaves the verdict to TLC, and `fail` raises an error that already
-//! has its place.
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     mem,
@@ -304,8 +300,7 @@ impl Compiler {
                 let (slots, body) = self.scope(numbers, |it| it.compile_value(body));
                 Code::new(move |m| m.with_empty_slots(slots.clone(), |m| body.run(m)))
             }
-            // Only recursive operators remain calls, because all others are inlined. `Recursive` is the
-            // outermost call.
+            // Only recursive operators remain calls, because all others are inlined.
             Expr::Recursive(..) | Expr::Call(..) => {
                 let position_in_action = None;
                 let call = self.call(expr, position_in_action);

@@ -1,11 +1,5 @@
 //! Compiles the TLA+ operators on functions, records and sequences into `Code`, the closures that run on the
 //! evaluator's `Machine`.
-//!
-//! Each case first compiles its operands. The closure that it returns runs them on the machine `m`, which
-//! stores each bound variable in a numbered slot.
-//!
-//! Evaluation fails with `invalid` where TLC would reject the spec too. With `undefined`, this engine gives
-//! up and leaves the spec to TLC.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, run_all},
@@ -36,8 +30,7 @@ impl Compiler {
                 })
             }
             Expr::FnApp(function, key) => self.compile_application(function, key),
-            // The domain of a function literal needs none of its values. `unshared` strips the wrappers that
-            // would hide the literal.
+            // The domain of a function literal needs none of its values.
             Expr::Domain(function) => match function.unshared() {
                 Expr::FnDef(_, keys, _) => self.compile_value(keys),
                 _ => self.unary(function, values::domain),
@@ -132,7 +125,6 @@ impl Compiler {
             }
             Expr::Concat(a, b) => self.binary(a, b, |a, b, m| {
                 // A recursion can double a sequence in each call, so the memory limit is checked first.
-                // `node_bytes` is a shallow size.
                 m.check_allocation(2 * (a.node_bytes() + b.node_bytes()))?;
                 values::concatenate(&a, &b)
             }),

@@ -4,7 +4,7 @@
 //! A check must fail wherever TLC does. So `StrictOr` and `StrictQuantifier` may evaluate operands beyond the
 //! deciding one, and comparisons go through `Machine::order`, which rejects values that TLC cannot compare.
 //! That check is needed only if type inference has found that values of different types may meet
-//! (`mixes_types`). `into_unsupported` turns an error into one that leaves the verdict to TLC.
+//! (`mixes_types`).
 use super::{
     collections::Elements,
     compile::{Code, Compiler, Predicate},
@@ -91,7 +91,6 @@ impl Compiler {
             }
             Expr::Exists(..) | Expr::Forall(..) => self.quantifier(expr, None),
             Expr::StrictQuantifier(visits, quantifier) => self.quantifier(quantifier, Some(*visits)),
-            // `in_uncertain_order` compiles code that TLC may evaluate in another order, or not at all.
             Expr::Enabled(action) => self.in_uncertain_order(|it| it.enabled(action)),
             Expr::BoxAction(parts) | Expr::DiamondAction(parts) => {
                 let may_stutter = matches!(expr, Expr::BoxAction(..));
@@ -101,10 +100,15 @@ impl Compiler {
         })
     }
 
-    fn comparison(&mut self, a: &Expr, b: &Expr, holds: impl Fn(&i64, &i64) -> bool + 'static) -> Predicate {
+    fn comparison(
+        &mut self,
+        a: &Expr,
+        b: &Expr,
+        compare: impl Fn(&i64, &i64) -> bool + 'static,
+    ) -> Predicate {
         let a = self.compile_value(a);
         let b = self.compile_value(b);
-        Box::new(move |m| Ok(holds(&a.number(m)?, &b.number(m)?)))
+        Box::new(move |m| Ok(compare(&a.number(m)?, &b.number(m)?)))
     }
 
     /// Compiles `a = b` if `expects_equal`, and otherwise `a # b`.

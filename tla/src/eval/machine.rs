@@ -50,21 +50,25 @@ pub(super) const UNCERTAIN_ASSERT: &str = "an Assert that fails where TLC may no
 /// The error is boxed to keep the result of each small formula small.
 pub(crate) type EvalResult<T> = Result<T, Box<Stop>>;
 
+/// Stops where this engine has no result but TLC may have one, which leaves the verdict to TLC.
 #[cold]
 pub(crate) fn undefined<T>(why: String) -> EvalResult<T> {
     Err(Stop::Undefined(why).into())
 }
 
+/// Stops at a mistake in the spec that TLC reports too.
 #[cold]
 pub(crate) fn invalid<T>(why: String) -> EvalResult<T> {
     Err(Stop::Invalid(why).into())
 }
 
+/// Stops with an error that already has its place.
 #[cold]
 pub(super) fn fail<T>(spec_error: SpecError) -> EvalResult<T> {
     Err(Stop::Failed(spec_error).into())
 }
 
+/// Stops at a value of the wrong type, which TLC reports too.
 #[cold]
 pub(super) fn mismatch<T>(expected: &str, found: &Value) -> EvalResult<T> {
     invalid(format!("there is a type mistake: {found} is {}, where {expected} is needed", found.type_name()))
@@ -84,6 +88,7 @@ pub(crate) fn note_printed(printed: &mut Vec<String>, text: String) {
 /// binding a name.
 const BYTES_PER_WORK: usize = 64;
 
+/// The state of an evaluation, on which compiled formulas run.
 pub(crate) struct Machine {
     /// The variables, then their next values, then all bound names.
     pub(crate) slots: Vec<Option<Value>>,

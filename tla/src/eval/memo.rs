@@ -1,16 +1,13 @@
 //! Memoization for the TLA+ evaluator: caches the value of an expression by the values of the names that it
 //! reads.
 //!
-//! An expression is compiled to `Code`, which runs on a `Machine`. The machine keeps each variable and bound
-//! name in a numbered slot, and its `meter` counts the work done. A cache for `\A m \in msgs : m.term > 0`
-//! thus has one key, the value in the slot of `msgs`.
+//! For example, a cache for `\A m \in msgs : m.term > 0` has one key, the value in the slot of `msgs`.
 //!
 //! A model has far more states than any few of its variables have values, and most conjuncts of an invariant
 //! or a guard read only a few. A cache never changes a result, since it compares its keys in full. One that
 //! costs more work than it saves is bypassed.
 //!
-//! The evaluator serves either a model check (`is_model_check`), or the validation of a trace, which gains
-//! much less from caches.
+//! The validation of a trace gains much less from caches than a model check does.
 use std::cell::{Cell, OnceCell, RefCell};
 
 use super::{

@@ -6,10 +6,6 @@
 //! A formula is compiled to a `Relation`, which finds its solutions by backtracking, and calls a
 //! `Continuation` for each. For `x' \in {1, 2} /\ y' = x'`, it assigns 1 to `x'` and `y'`, calls the
 //! continuation, undoes both, and does the same with 2.
-//!
-//! The evaluator's state is the `Machine`, `m`. Its `slots` hold the values of variables, primed variables
-//! and bound names, `assigned` is the trail of slots to undo, and `entered` lists the actions that the step
-//! has passed through. `Code` is a compiled expression, and `Predicate` a Boolean one.
 use std::{collections::BTreeSet, ops::Range, slice};
 
 use super::{

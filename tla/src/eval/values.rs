@@ -1,8 +1,4 @@
 //! The TLA+ evaluator's operations on computed values: sets, functions, sequences and division.
-//!
-//! A `Value` is reference-counted, and a set keeps its `items` sorted. An operation fails with `invalid` or a
-//! type `mismatch` if the spec is wrong and TLC would reject it too. It fails with `undefined` if this engine
-//! has no result but TLC may have one.
 use super::machine::{EvalResult, invalid, mismatch, undefined};
 use crate::{
     translate::did_you_mean,

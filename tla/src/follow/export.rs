@@ -1,7 +1,4 @@
 //! Exports a trace as a TLA+ module, so that TLC can validate it without Synod.
-//!
-//! A trace spec is a TLA+ module that steps through a recorded run: the constant `Trace` is the sequence of
-//! events, and the variable `l` the position in it.
 use std::{fmt::Write, fs, path::Path};
 
 use serde_json::Value as Json;

@@ -42,8 +42,7 @@ fn narrow_unless_false(formula: &Expr, action: &str) -> Option<Expr> {
 /// Returns whether this is `Trace[l].action`.
 fn is_current_action_field(expr: &Expr) -> bool {
     let is_variable = |expr: &Expr, name: &str| matches!(expr, Expr::Var(it) if **it == *name);
-    // Both `f[x]` and `r.field` are function applications (`FnApp`). `unshared` strips the wrappers for
-    // caching.
+    // Both `f[x]` and `r.field` are function applications.
     let Expr::FnApp(event, field) = expr.unshared() else { return false };
     matches!(&**field, Expr::Lit(Literal::Str(it)) if **it == *"action")
         && matches!(event.unshared(), Expr::FnApp(trace, index) if is_variable(trace, TRACE) && is_variable(index, "l"))

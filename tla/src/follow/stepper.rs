@@ -87,8 +87,7 @@ impl<'a> Stepper<'a> {
             }
         }
         let invariants = model.spec.invariants.iter().filter(|(name, _)| **name != *NOT_ACCEPTED);
-        // `extra_definitions` has the optional operators that the trace spec defines. By defining
-        // `OnlyReceived`, a spec declares that it reads `msgs` only to receive a message.
+        // By defining `OnlyReceived`, a spec declares that it reads `msgs` only to receive a message.
         let may_forget = model.extra_definitions.contains_key(ONLY_RECEIVED);
         let msgs_variable = model.spec.vars.iter().position(|name| **name == *"msgs").filter(|_| may_forget);
         // An event's field `m` is the message that it handles.
@@ -101,7 +100,6 @@ impl<'a> Stepper<'a> {
             spec,
             next: model.spec.next.as_ref().ok_or_else(|| spec.spec_error("it has no next-state relation"))?,
             next_by_action: BTreeMap::new(),
-            // `Position::Top` compiles a formula as a whole next-state relation.
             tidy: model
                 .extra_definitions
                 .get(TIDY)

@@ -68,8 +68,7 @@ impl<'a> TraceSpec<'a> {
 
 /// Converts an error of the translation. An unsupported construct is reported as a mistake in the trace spec.
 pub(super) fn to_tla_error(spec_error: SpecError) -> TlaError {
-    // Unless `is_invalid` already blames the spec, `what` names an unsupported construct. `at` is the source
-    // location.
+    // An error that does not blame the spec names an unsupported construct.
     let what = format!("trace validation does not support {}", spec_error.what);
     let mistake = if spec_error.is_invalid { spec_error } else { spec_error.at.invalid(what) };
     let why_tlc_is_unavailable = None;

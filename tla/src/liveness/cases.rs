@@ -5,8 +5,6 @@
 //! therefore gets a search of its own, and conjuncts such as `[]<>p` and `<>[]p` become conditions on the
 //! cycle, which need no tableau. For example, the property `[]p /\ []<>q` gives two cases: the formula
 //! `<>~p`, and the condition `<>[]~q`.
-//!
-//! The leaves of a formula are state predicates (`State`) and action predicates (`Step`).
 
 use super::Formula::{Always, And, Eventually, Not, Or, State, Step};
 use super::{Fairness, Formula};

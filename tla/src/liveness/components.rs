@@ -1,10 +1,8 @@
 //! The liveness checker's search for a fair strongly connected component in the product of state graph and
 //! tableau.
 //!
-//! A move is an edge of the product. Fairness is a list of Streett conditions `[]<>trigger => []<>response`.
-//! Triggers and responses are atoms: formulas that are true or false of a single move. A node's `location` is
-//! its state of the tableau, whose `obligations` are the formulas that must hold from there on. The `Meter`
-//! charges work and memory to the search's budget.
+//! Fairness is a list of Streett conditions `[]<>trigger => []<>response`. Triggers and responses are atoms:
+//! formulas that are true or false of a single move.
 //!
 //! A cycle can take every move of a component, so a component is fair if it fulfils every eventuality `<>f`
 //! and has a response to each of its triggers. If a response is missing, a smaller cycle may still avoid the
@@ -38,7 +36,7 @@ pub(super) fn nearest_fair<'a, B: Budget>(
     // A condition whose response is FALSE holds only on cycles that avoid its trigger.
     let without_response = product.conditions.iter().filter(|condition| condition.response == FALSE);
     let banned: Vec<_> = without_response.map(|condition| &condition.trigger).collect();
-    // `may_recur` is false for tableau states that cannot lie on an accepted cycle.
+    // Some states of the tableau cannot lie on an accepted cycle.
     let nodes = tree.nodes.iter().copied().filter(|&node| product.location(node).may_recur());
     split(product, nodes, &banned, &mut marks, &mut pending, meter)?;
     while let Some(mut component) = pending.pop() {

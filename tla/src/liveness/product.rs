@@ -61,6 +61,7 @@ impl<'a> Product<'a> {
         self.state_count.saturating_mul(self.tableau.locations.len())
     }
 
+    /// Returns the node's state of the tableau.
     pub(super) fn location(&self, node: usize) -> &Location<'a> {
         &self.tableau.locations[node / self.state_count]
     }

@@ -17,6 +17,7 @@ pub(super) struct Tableau<'a> {
 }
 
 pub(super) struct Location<'a> {
+    /// The formulas that the rest of the behaviour must satisfy.
     pub obligations: BTreeSet<&'a Formula>,
     pub transitions: Vec<Transition<'a>>,
 }

@@ -4,9 +4,6 @@
 //! The checker, `counterexample`, searches a state graph for a fair lasso (a path that ends in a cycle) that
 //! violates a temporal formula. Predicates are truth tables: `State(i)` holds in state `s` if `tables[i][s]`,
 //! and `Step(i)` on edge `e` if `tables[i][e]`. The numbers in a `Fairness` select tables too.
-//!
-//! The initial states of a `Graph` are `0..initial`. The successors of state `s` are
-//! `targets[starts[s]..starts[s + 1]]`, and include `s`.
 
 use super::Formula::{And, Or, State, Step};
 use super::*;

@@ -55,8 +55,7 @@ pub(super) fn explain_line(
         .compile(|compiler| narrowed_formula(line.action.as_deref(), model, &stepper.queries, compiler));
     let (formula, _) = stepper.relaxation.apply(formula, &model.spec.vars, line.action.is_none());
     let mut search = Search::new(stepper, model, line);
-    // `line.action` is `None` for the initial state. No state precedes it, so the search starts from an empty
-    // one.
+    // No state precedes the initial one, so its search starts from an empty state.
     for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
         // The evaluator's first slots hold the current and the next value of each variable.
         search.evaluator.machine.slots[..2 * model.spec.vars.len()].fill(None);
@@ -297,8 +296,6 @@ impl<'a, 'm> Search<'a, 'm> {
 
     /// Describes the smallest part that makes a false formula false.
     fn explain_false(&mut self, formula: &'a Expr, mut context: Context<'a>) -> Vec<String> {
-        // `unshared` strips the wrappers that cache values. `ValueOnly` marks a part that is evaluated
-        // without assigning.
         let part = match formula.unshared() {
             Expr::Quoted(quote, body) => return self.explain_false(body, context.within(quote)),
             Expr::And(one, _) if self.is_false(one) => one,

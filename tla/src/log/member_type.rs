@@ -45,8 +45,6 @@ impl MemberType {
     /// Derives the type from the expression of a set. Subexpressions that have to be evaluated are appended
     /// to `explicit_sets`.
     pub(super) fn of(set: &Expr, explicit_sets: &mut Vec<Expr>) -> MemberType {
-        // `unshared` strips the wrappers that mark an expression for caching. An implicit set is given by a
-        // rule, as `Nat` or `a..b` is.
         match set.unshared() {
             Expr::Union(one, other) => {
                 MemberType::Union([one, other].map(|it| MemberType::of(it, explicit_sets)).into())

@@ -128,7 +128,6 @@ impl Narrowing<'_> {
     /// again.
     fn with_argument_checks(&self, label: &Label, action: Expr) -> Expr {
         let arguments = label.arguments.clone().unwrap_or_default();
-        // `register` returns the `HostQuery` expression that asks the query about these operands.
         let test_before =
             self.queries.register(Query::HasArguments { is_after_action: false }, arguments.clone());
         let test_after =
@@ -169,7 +168,7 @@ impl Narrowing<'_> {
                     set.clone(),
                     |otherwise, log_fields| {
                         let (is_logged, logged_values) = self.decoding_queries(log_fields, set);
-                        // `bound.test` is the quantifier's `x \in S`, which a logged value must satisfy too.
+                        // A logged value must satisfy the quantifier's `x \in S` too.
                         let members =
                             Expr::SetFilter(name.clone(), logged_values.into(), bound.test.clone().into());
                         Expr::If(is_logged.into(), members.into(), otherwise).into()
@@ -223,8 +222,6 @@ fn log_fields(formula: &Expr, of_conjunct: &dyn Fn(&Expr) -> Option<LogField>) -
 /// Returns where the log has the value of a bound name, given that it has `expr` in the field `whole`. The
 /// expression may be the name, or a record or tuple with it.
 fn log_field_of_name(expr: &Expr, name: &Name, whole: LogField) -> Option<LogField> {
-    // `unshared` strips the wrappers that only cache a value. `ValueOnly` forbids assignments, and keeps the
-    // value too.
     let mut fields: Vec<_> = match expr.unshared() {
         Expr::Var(it) => return (it == name).then_some(whole),
         Expr::ValueOnly(inner) => return log_field_of_name(inner, name, whole),
@@ -241,7 +238,6 @@ fn log_field_of_name(expr: &Expr, name: &Name, whole: LogField) -> Option<LogFie
 /// Returns the condition that a set is not empty. The set is built only where its structure does not tell.
 fn is_nonempty(name: &Name, set: &Expr) -> Expr {
     let has_element = |part: &Expr| is_nonempty(name, part);
-    // An implicit set is given by its structure, and `All` is `Nat`, `Int` or `STRING`.
     let is_infinite =
         |it: &Expr| matches!(it.unshared(), Expr::Implicit(_, it) if matches!(**it, ImplicitSet::All(_)));
     match set.unshared() {

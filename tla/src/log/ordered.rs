@@ -84,7 +84,7 @@ impl Validation<'_> {
     /// Advances the possible states by one line. Returns a rejection if none is left, or if each has violated
     /// a property.
     fn check_line(&mut self, line: Rc<LogLine>) -> Result<Option<RejectedLine>, LogError> {
-        // A line whose `action` is `None` stands for `Init`. A log that begins without one gets an empty one.
+        // A line without an action stands for `Init`. A log that begins without one gets an empty one.
         if line.action.is_some()
             && self.possible_states.is_empty()
             && let Some(misfit) = self.check_line(LogLine::unconstrained(line.number, None))?

@@ -115,7 +115,7 @@ pub(super) struct Stepper<'a> {
     /// Whether the actions tell `queries` which elements they add to sets and remove from them.
     pub(super) records_changes: bool,
     /// While this is set, it falls to the least distance between a line and a successor that does not fit it.
-    pub(super) least_distance: Option<u64>,
+    pub(super) min_distance: Option<u64>,
     /// The first initial state that was found.
     pub(super) initial_state: Option<State>,
     /// The number of evaluations of an action, and of their results.
@@ -183,7 +183,7 @@ impl<'a> Stepper<'a> {
             actions: BTreeMap::new(),
             relaxation: Relaxation::default(),
             records_changes: false,
-            least_distance: None,
+            min_distance: None,
             initial_state: None,
             work: 0,
             max_states,
@@ -315,15 +315,13 @@ impl<'a> Stepper<'a> {
         self.queries.open_choice.take();
         let Evaluator { compiler, machine, .. } = &mut self.evaluator;
         let mut all = BTreeSet::new();
-        // `generate` calls the closure for each state that satisfies the relation.
         let result = machine.generate(&action.relation, from.map(Vec::as_slice), &mut |m| {
             let state: State = m.generated().cloned().collect();
             // Each variable that the line logs must have the logged value.
             if line.fits_state(&state) {
-                // `entered` lists the uses of actions that this step went through.
                 m.entered.iter().for_each(|site| self.is_taken[compiler.sites[*site].action] = true);
                 all.insert(state);
-            } else if let Some(least) = &mut self.least_distance {
+            } else if let Some(least) = &mut self.min_distance {
                 let distances = line.state.iter().map(|(index, json)| distance(json, &state[*index]));
                 *least = distances.fold(0, u64::saturating_add).min(*least);
             }

@@ -98,10 +98,11 @@ impl Task<'_> {
 pub(super) struct Outcome {
     pub(super) status: Status,
     pub(super) has_reached_limit: bool,
+    /// The first line that the spec does not allow.
     pub(super) misfit: Option<RejectedLine>,
     pub(super) logs: Vec<LogProgress>,
     pub(super) steps: u64,
-    pub(super) most_states: usize,
+    pub(super) max_states: usize,
     pub(super) never_taken: Vec<String>,
     pub(super) notes: Vec<String>,
     /// The properties that each fitting behaviour violates.
@@ -119,7 +120,7 @@ impl Outcome {
             misfit: None,
             logs: Vec::new(),
             steps: 0,
-            most_states: stepper.peak_states,
+            max_states: stepper.peak_states,
             never_taken: stepper.never_taken(),
             notes: stepper.evaluator.model.notes.clone(),
             violated: BTreeSet::new(),
@@ -180,13 +181,13 @@ impl Outcome {
             self.notes.extend(note_on_open_parameters(sources));
         }
 
-        let Outcome { status, misfit, logs, steps, most_states, never_taken, notes, .. } = self;
+        let Outcome { status, misfit, logs, steps, max_states, never_taken, notes, .. } = self;
         LogReport {
             status,
             misfit,
             logs,
             steps,
-            most_states,
+            most_states: max_states,
             verdicts,
             never_taken,
             not_compared: not_compared(sources),

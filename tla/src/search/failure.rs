@@ -103,7 +103,7 @@ impl Failed<'_, '_> {
         let model = self.evaluator.model;
         let mut behaviour = Behaviour::default();
         for index in 0..self.path.len() {
-            // A step may pass through nested actions. `call` picks the one after which TLC names the step.
+            // A step may pass through nested actions, and TLC names it after one of them.
             let step = index.checked_sub(1).and_then(|before| self.step(before, index));
             let call = step.as_ref().and_then(Step::call).map(|call| ActionCall::new(model, call));
             let (action, arguments) = call.map(|call| (call.name, call.arguments)).unzip();

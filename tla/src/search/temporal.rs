@@ -112,8 +112,7 @@ impl<'a> Search<'_, 'a> {
         let Expansion { atoms, fairness, .. } = expansion;
         let state_count = self.parents.len();
         for atom in &atoms {
-            // `graph.targets` has the target state of each edge. Each entry of a table counts as one byte
-            // against the memory limit.
+            // Each entry of a table counts as one byte against the memory limit.
             let entries = if atom.kind == AtomKind::State { state_count } else { graph.targets.len() };
             self.shared.take_memory(entries)?;
             tables.push(Vec::with_capacity(entries));
@@ -223,7 +222,7 @@ impl Worker<'_> {
         let sources: Vec<State> = chunk.clone().map(&mut state).collect();
         let has_steps = atoms.iter().any(|it| it.kind != AtomKind::State);
         let edges = |from: usize| {
-            // The edges are grouped by their source, and `starts` has the first edge of each state.
+            // The edges are grouped by their source.
             let outgoing = graph.starts[from]..graph.starts[from + 1];
             graph.targets[outgoing].iter().filter(|_| has_steps)
         };

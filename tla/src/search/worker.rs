@@ -3,13 +3,6 @@
 //!
 //! The checks run in TLC's order: first the invariants of a newly generated state, and then the action
 //! properties of the step to it. A state outside a `CONSTRAINT` is checked too, but has no successors.
-//!
-//! A state is stored as a row, which has one number for the value of each variable. The `Codec` converts
-//! between the two, and `Rows` is a table of them. A chunk is the part of a batch of states that a thread
-//! takes at once.
-//!
-//! Formulas run on the evaluator's `Machine`, which holds the current and the next state. A `Stop` is an
-//! error or a reached limit.
 use std::{mem, ops::Range, sync::atomic::Ordering::Relaxed};
 
 use super::{SharedSearch, symmetry::Symmetry, temporal::Atoms};
@@ -110,7 +103,6 @@ impl Formulas {
             // A module with only assumptions has no state.
             let never = Expr::Lit(Literal::Bool(false));
             let init = compiler.relation(model.spec.init.as_ref().unwrap_or(&never), Position::Init);
-            // `Top` says that the formula is the next-state relation itself, and not a conjunct within it.
             let next = compiler.relation(model.spec.next.as_ref().unwrap_or(&never), Position::Top);
             let mut checks = |all: &NamedFormulas| {
                 all.iter().map(|(name, it)| (name.clone(), compiler.compile_predicate(it))).collect()
@@ -161,8 +153,7 @@ impl<'a> Worker<'a> {
             formulas.view = None;
         }
 
-        // A site is an occurrence of an action in the spec. Its flag says whether any step has passed through
-        // it.
+        // A site's flag says whether any step has passed through it.
         shared.has_fired.get_or_init(|| evaluator.compiler.sites.iter().map(|_| false.into()).collect());
         let limits = &shared.budget.limits;
         let codec = Codec::new(&shared.store, &evaluator.compiler.literals, limits.memory / limits.threads);

@@ -158,8 +158,7 @@ impl Walk<'_, '_> {
     }
 
     fn count_coverage(&mut self) -> Result<Coverage, TestError> {
-        // `START` is a pseudo-state whose edges lead to the initial states, so they do not count as
-        // transitions.
+        // The edges from `START` lead to the initial states, so they do not count as transitions.
         let initial_edges = self.graph.edges_of(START)?;
         let mut coverage = self.coverage.clone();
         for (number, edge) in self.graph.edges.iter().enumerate().filter(|(_, it)| it.is_within_constraints) {

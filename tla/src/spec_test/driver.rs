@@ -104,7 +104,6 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
         })?;
         let observed =
             self.observe(state).map_err(|why| TestError::BadState { after: step.to_string(), why })?;
-        // `was_read` says which variables of the planned target state the driver has looked at.
         let has_read_target = step.was_read.iter().any(Cell::get);
         let fits_plan = observed.iter().all(|(var, json)| json_matches(json, &step.state[*var]));
         // A new driver is assumed to have the initial values that it read when it was created, even if
@@ -112,13 +111,10 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
         let is_from_initial_state = |var: usize| is_first && fits_plan && step.was_read[var].get();
         let is_known =
             |var: usize| is_from_initial_state(var) || observed.iter().any(|(index, _)| *index == var);
-        // `allowed` has the edges with the planned action, as one range for each state that the code may be
-        // in.
         if fits_plan && allowed.len() == 1 && (allowed[0].len() == 1 || (0..self.vars.len()).all(is_known)) {
             return Ok(MatchingEdges { edges: vec![planned_edge], has_read_target });
         }
         let allowed_edges = || allowed.iter().cloned().flatten();
-        // `graph.value` reads a variable in the target state of an edge.
         let fits = |edge: &usize| {
             (0..self.vars.len())
                 .all(|var| !is_from_initial_state(var) || graph.value(*edge, var) == step.state[var])
@@ -131,8 +127,7 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
         let differences_by_edge =
             iter::once(planned_edge).chain(allowed_edges()).map(|edge| differences(graph, edge, &observed));
         let differences = differences_by_edge.min_by_key(Vec::len).unwrap_or_default();
-        // The code has left the spec, which ends the path. `results` counts the outcomes that the spec allows
-        // for this step.
+        // The code has left the spec, which ends the path.
         Err(Halt::Deviation(Deviation { differences, results: allowed_edges().count(), error: None }))
     }
 

@@ -1,9 +1,6 @@
 //! The state graph that a model-based test walks: the states and labelled transitions of a model, computed on
 //! demand.
 //!
-//! States and labels are interned in `Rows`, as lists of the numbers that the `Codec` gives to their values.
-//! The `Store` holds each value once.
-//!
 //! Unlike the model checker's search, this graph keeps self-loops, parallel edges, and edges that violate the
 //! cfg's constraints.
 use std::{
@@ -100,7 +97,6 @@ impl<'a> Graph<'a> {
             constraints: compile_all(&model.constraints),
             action_constraints: compile_all(&model.action_constraints),
             init: evaluator.compile(|it| it.relation(init, Position::Init)),
-            // `Top` says that the formula is the whole next-state relation, and not nested in an action.
             next: evaluator.compile(|it| it.relation(next, Position::Top)),
             codec: Codec::new(store, &evaluator.compiler.literals, test.options.memory),
             evaluator,
@@ -125,7 +121,6 @@ impl<'a> Graph<'a> {
         let (mut next_edge, mut expanded) = (0, 1);
         while let Some(&Edge { target, is_within_constraints, .. }) = self.edges.get(next_edge) {
             if is_within_constraints && self.edge_ranges[target as usize].is_none() {
-                // `fits` fails unless this many bytes are still free.
                 if self.edges.len() > max_edges || self.budget.fits(self.budget.limits.memory / 2).is_err() {
                     return Ok(false);
                 }
@@ -205,8 +200,6 @@ impl<'a> Graph<'a> {
     ) -> EvalResult<Edge> {
         let mut label = vec![name as u32];
         label.extend(arguments.map(|all| self.codec.encode(&Value::tuple(all))).transpose()?);
-        // The machine runs compiled formulas. `load` sets its unprimed variables, and `load_next` its primed
-        // ones.
         let machine = &mut self.evaluator.machine;
         let mut is_within_constraints = true;
         let level = machine.level.unwrap_or(0);

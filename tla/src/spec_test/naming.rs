@@ -56,8 +56,6 @@ impl Naming {
     /// Sorts the definitions in this formula into `dispatchers` and `alternatives`, and returns whether it
     /// found any. `is_in_branch` says whether a disjunction, `IF`, `CASE` or `\E` encloses the formula.
     fn find_dispatchers(&mut self, expr: &Expr, is_in_branch: bool) -> bool {
-        // An `Action` wraps the call of a definition (`is_named`) or an unnamed disjunct, and `label.action`
-        // is its index in `names`. A `Scope` only delimits cached values.
         match expr {
             Expr::Action(label, body) if label.is_named => {
                 // Within a branch, a definition with a guard of its own is an action. So is one with

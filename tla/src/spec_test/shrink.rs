@@ -61,7 +61,6 @@ impl Walk<'_, '_> {
             path.push(step.to_string());
             previous_state = state;
         }
-        // `results` is the number of outcomes that the spec allows for the failing step.
         let Deviation { differences, results, error } = shortest.deviation;
         is_shortest &= reproduces;
         Ok(Mismatch {
@@ -93,8 +92,7 @@ impl Walk<'_, '_> {
         let result = self.run_path(|walk| {
             for &planned_edge in planned_edges {
                 // After a removal, the planned edge may start elsewhere. An edge with the same action and
-                // arguments then replaces it, preferably one with the same target. `allowed_edges` has a
-                // range of such edges for each state of the current node.
+                // arguments then replaces it, preferably one with the same target.
                 let Some(allowed_edges) = walk.edges_with_same_label(planned_edge)? else { break };
                 let edges = &walk.graph.edges;
                 // An edge that violates the cfg's constraints is outside the model, and is never planned.

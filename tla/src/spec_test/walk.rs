@@ -226,8 +226,7 @@ impl<'w, 'a> Walk<'w, 'a> {
             }
             Ok(())
         })?;
-        // The edge from `START` is no transition. `is_counted` says that the number of transitions is exact,
-        // and not a lower bound.
+        // The edge from `START` is no transition.
         let taken = edges.len() - 1;
         Ok(Coverage { transitions: taken, taken, is_counted: true, ambiguous: 0, ..self.coverage.clone() })
     }

@@ -19,8 +19,6 @@ const MAX_WORK: u64 = 100_000_000;
 /// printed.
 pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
     let Verdict::Violated(violation) = &report.outcome.verdict else { return report };
-    // The trace lists the counterexample's states, each with the action that led to it. `report.arguments`
-    // has those actions' arguments.
     let trace = &violation.story;
     report.arguments.resize(trace.len(), None);
     let calls = with_a_deep_stack(&module.tla, || {
@@ -28,7 +26,6 @@ pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
         let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
         let limits = Limits { work: MAX_WORK, ..Limits::of_memory(Options::default().memory) };
         let mut evaluator = Evaluator::new(&model, Budget::new(limits));
-        // `Top` says that the formula is the whole next-state relation, and not nested in an action.
         let next_state_relation = model
             .spec
             .next
@@ -52,7 +49,6 @@ pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
             let steps = evaluator.steps(next_state_relation.as_ref()?, &from?).ok()?;
             let has_tlc_name = |call: &&ActionCall| Some(&call.name) == trace[index].action.as_ref();
             let steps_to_target = steps.iter().filter(|step| Some(&step.state) == to.as_ref());
-            // `ActionCall::all` lists the definitions that a step went through.
             // Several steps may lead to the same state, so one through the action that TLC names is
             // preferred.
             let calls = steps_to_target

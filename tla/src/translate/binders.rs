@@ -1,14 +1,7 @@
 //! Lowers the syntax that binds names to the evaluator's expressions: quantifiers, `CHOOSE`, set and function
 //! constructors, and `EXCEPT`. Records are lowered here too.
 //!
-//! Most methods return `Lowered`: an expression with its inferred type. `types.unknown()` makes a type
-//! variable, which `unify` solves. Each bound name is replaced by a `fresh` one, so that inlining a
-//! definition cannot capture it.
-//!
-//! `self.at` is the current source location, for errors. `cx` carries the names in scope, whether the
-//! expression is under a prime, and its role, such as a plain value or a part of the next-state relation.
-//! `lower` and its Boolean form `formula` keep that role for a subexpression, whereas `lower_value` makes it
-//! a plain value of a given type.
+//! Each bound name is replaced by a fresh one, so that inlining a definition cannot capture it.
 use std::sync::Arc;
 
 use super::{
@@ -140,7 +133,6 @@ impl<'a> Lowering<'a> {
             return Ok((all, self.types.set(ty)));
         }
         if form == r"\A" || form == r"\E" {
-            // `self.level` is the highest TLA+ level among the parts that are translated so far.
             let level_of_sets = self.level;
             let body = self.formula(body, cx)?;
             if level_of_sets > Level::Constant && self.level == Level::Temporal {
@@ -229,8 +221,6 @@ impl<'a> Lowering<'a> {
             })?;
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
                 let name = self.fresh(&group[0]);
-                // `bounding_set` works like `lower_set`, and may also record `name \in S` for the validation
-                // of a log.
                 let (mut set, ty) = self.bounding_set(&name, set, cx)?;
                 let member = substitute(bound.len(), Expr::Var(name.clone()));
                 let mut parts = vec![(member.clone(), ty)];

@@ -27,8 +27,7 @@ impl<'a> Lowering<'a> {
         if !self.purpose.is_log() || cx.role == Role::Value {
             return self.lower_set(node, cx);
         }
-        // `self.level` is the highest TLA+ level (constant, state, …) met so far. It is reset here to find
-        // the level of `S` alone.
+        // The level is reset here, to find that of `S` alone.
         let outer_level = std::mem::take(&mut self.level);
         let (set, element_type) = self.lower_set(node, cx)?;
         let is_constant = self.level == Level::Constant;

@@ -1,9 +1,4 @@
 //! The parser of cfg files, which are TLC's model configurations.
-//!
-//! An `invalid` cfg is one that TLC rejects too, whereas an `unsupported` one may only exceed this engine.
-//! The tokens are those of TLA+, where a `Sign` is an operator, punctuation or a reserved word. `Parser::is`
-//! peeks at a sign, and `take` consumes it if it matches. `ahead(0)` is the next token, `next` its index, and
-//! `place()` its file and line. The sign `END` follows the last token.
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{

@@ -9,9 +9,6 @@
 //! in the root:    INSTANCE M WITH done <- FALSE
 //! CanFinish is:   ENABLED (done$7' = TRUE), which is true, and not ENABLED (FALSE = TRUE)
 //! ```
-//!
-//! `Lowering` is the translator's state, with the symbol table in `names`. The context `cx` describes the
-//! surroundings of the current node.
 use super::{
     SpecError,
     build::{and, binary_op, unary_op},
@@ -100,7 +97,6 @@ impl<'a> Lowering<'a> {
     /// type.
     pub(super) fn substituted(&mut self, symbol: usize, variable: Substitution<'a>, cx: Context) -> Lowered {
         let Substitution { name, instance, value: substitute } = variable;
-        // `call` expands a symbol, here `e`, which takes no arguments.
         let Some(enabled_scope) = cx.enabled_scope.filter(|_| cx.is_primed) else {
             return self.call(substitute, &[], cx);
         };

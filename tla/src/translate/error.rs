@@ -29,10 +29,12 @@ pub(crate) struct SpecError {
     pub(crate) at: Location,
     /// The error message if `is_invalid`, and otherwise the name of the unsupported construct.
     pub(crate) what: String,
+    /// Whether the spec has a mistake. Otherwise it uses a construct that this engine lacks.
     pub(crate) is_invalid: bool,
 }
 
 impl Location {
+    /// Returns the error for a construct that this engine lacks, and that TLC may accept.
     pub(crate) fn unsupported(&self, construct: impl Into<String>) -> SpecError {
         SpecError { at: self.clone(), what: construct.into(), is_invalid: false }
     }

@@ -1,14 +1,9 @@
 //! The parser of expressions. It follows the rules of precedence and indentation of SANY, the parser of the
 //! TLA+ tools.
 //!
-//! The parser uses precedence climbing. `is`, `take` and `expect` test for, consume and require a *sign*: an
-//! operator, bracket or keyword. A construct of the language becomes a `Form::Builtin` with a tag, such as
-//! `"<<"` for a tuple or `"apply"` for `f[x]`. A name or an operator that modules can define becomes a
-//! `Form::Call`.
-//!
-//! `self.next` is the index of the next token, and `place` returns its file and line. `list` reads items with
-//! commas between them. `ahead(n)` and `is_ahead(n, sign)` look n tokens past the next one. `unexpected`
-//! returns the error for the next token, and its argument names what would fit there, if anything.
+//! The parser uses precedence climbing. A construct of the language becomes a `Form::Builtin` with a tag,
+//! such as `"<<"` for a tuple or `"apply"` for `f[x]`. A name or an operator that modules can define becomes
+//! a `Form::Call`.
 use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{

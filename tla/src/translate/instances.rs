@@ -6,9 +6,6 @@
 //!
 //! An instance with parameters, or in a `LET`, is resolved again at each use, when the names around it have
 //! their values.
-//!
-//! Symbols and instances are referred to by their indices in the `SymbolTable`. The instance `None` is the
-//! root module.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, ptr,
@@ -158,8 +155,7 @@ impl<'a> SymbolTable<'a> {
     ) -> Result<Exports<'a>, SpecError> {
         module_group.declared.push(name);
         let is_variable = matches!(unit.what, UnitKind::Variable(_));
-        // `add_symbol` takes the arity of each parameter. A constant may be an operator, but its parameters
-        // take no arguments themselves.
+        // A constant may be an operator, but its parameters take no arguments themselves.
         let Some((instance, substitutions, outer_scope)) = module_group.instance else {
             let meaning = if is_variable { Meaning::Variable(name) } else { Meaning::Constant(name) };
             let symbol = self.add_symbol(meaning, vec![0; arity]);

@@ -9,8 +9,8 @@
 //! Next == Inc(x)          becomes   Eq(Prime(x), Add(Var(x), 1)), with a label for each action
 //! ```
 //!
-//! A name resolves to a symbol: an index into `names.symbols`, whose `Meaning` says what to put in its place.
-//! An argument gets a symbol too, and is lowered where it is used. Types are inferred by unification.
+//! A name resolves to a symbol, whose `Meaning` says what to put in its place. An argument gets a symbol too,
+//! and is lowered where it is used. Types are inferred by unification.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, mem,
@@ -65,10 +65,12 @@ pub(super) struct Context {
 }
 
 impl Context {
+    /// Returns this context with another role.
     pub(super) fn with(self, role: Role) -> Context {
         Context { role, ..self }
     }
 
+    /// Returns this context in another scope.
     pub(super) fn within(self, scope: Scope) -> Context {
         Context { scope, ..self }
     }
@@ -82,6 +84,7 @@ pub(super) struct Term {
     pub(super) level: Level,
 }
 
+/// An expression with its inferred type.
 pub(super) type Lowered = Result<(Expr, Type), SpecError>;
 
 /// The limits of inlining: the numbers of nodes and of symbols, and the depth.
@@ -100,8 +103,9 @@ pub(super) struct Lowering<'a> {
     pub(super) ranks: Ranks,
     /// Says what the translation is for, such as a model check or the validation of a log.
     pub(super) purpose: Purpose<'a>,
-    /// The place of the node that is being translated, and the highest level among its parts so far.
+    /// The place of the node that is being translated.
     pub(super) at: &'a Location,
+    /// The highest level among the parts of that node so far.
     pub(super) level: Level,
     /// The definitions and disjuncts of the next-state relation, to which labels refer by index.
     pub(super) actions: Vec<Action>,
@@ -226,8 +230,8 @@ impl<'a> Lowering<'a> {
         let arguments: Vec<_> = arguments.iter().map(&mut add).collect();
         let (symbol, arguments) = self.names.resolve_with_arguments(self.at, cx.scope, path, &arguments)?;
 
-        // `with_shared_symbols` caches each argument for the length of the call, so that it is evaluated at
-        // most once. A recursive operator, or one of a standard module, ensures that by itself.
+        // Each argument is cached for the length of the call, so that it is evaluated at most once. A
+        // recursive operator, or one of a standard module, ensures that by itself.
         match self.names.symbols[symbol].meaning {
             Meaning::Standard(_) | Meaning::Defined { is_recursive: true, .. } => {
                 self.call(symbol, arguments, cx)
@@ -295,7 +299,6 @@ impl<'a> Lowering<'a> {
                 Form::Call(path, _) if !arguments.is_empty() => {
                     self.call(self.names.resolve(&node.at, scope, path)?, arguments, cx)
                 }
-                // `lower_shared` lowers the node, or reuses its translation from the cache `self.shared`.
                 _ => self.lower_shared(symbol, node, cx.within(scope)),
             },
             Meaning::Refused(error) => Err(error),
@@ -330,7 +333,6 @@ impl<'a> Lowering<'a> {
                 let validates_log = self.purpose.is_log();
                 match cx.role {
                     // TLC computes a constant definition before the search, so it does not branch within one.
-                    // `non_assigning` marks the expression as a plain value, which generates no states.
                     Role::Init | Role::Next if is_constant && self.purpose.is_model_check() => self
                         .call(symbol, &[], cx.with(Role::Value))
                         .map(|(expr, ty)| (non_assigning(expr), ty)),
@@ -404,7 +406,6 @@ impl<'a> Lowering<'a> {
     /// anything but a variable, the equation is marked as `non_assigning`, so that it only compares.
     pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         fn equal(after: &Expr, before: &Expr) -> Expr {
-            // `unshared` strips the wrappers that only cache a value.
             match (after.unshared(), before.unshared()) {
                 (Expr::TupleLit(after), Expr::TupleLit(before)) => {
                     and(iter::zip(after, before).map(|(a, b)| equal(a, b)))

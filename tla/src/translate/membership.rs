@@ -2,14 +2,9 @@
 //! becomes `x \subseteq T`.
 //!
 //! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs. That
-//! matters most with `mixes_types`, which says that the model may compare values of different types.
+//! matters most if the model may compare values of different types.
 //!
-//! The functions here build expressions, and evaluate nothing. `after_evaluating(parts, test)` has the value
-//! of `test`, but fails if a part cannot be evaluated. `HasShape` tests the outermost form of a value, and
-//! `Shape::Model` is that of TLC's model values.
-//!
-//! `Lowering` translates the syntax tree to `Expr`, and `self.at` is its place in the source. `SetEnum` is
-//! `{a, b}`, `SetFilter` is `{x \in S : p}`, `SetMap` is `{e : x \in S}`, and `BigUnion` is `UNION S`.
+//! The functions here build expressions, and evaluate nothing.
 use std::collections::BTreeSet;
 
 use super::{
@@ -66,8 +61,7 @@ impl Lowering<'_> {
         let is_in = |set: Expr| binary_op(Expr::In, element.clone(), set);
         match set {
             _ if !is_tested_by_parts(&set) => is_in(set),
-            // `Shared` and `Scope` only mark subexpressions for caching, and have the value of `inner`.
-            // `unshared` strips both.
+            // These only mark a subexpression for caching.
             Expr::Shared(_, inner) => self.member(element, (*inner).clone()),
             Expr::Scope(numbers, inner) => Expr::Scope(numbers, self.member(element, *inner).into()),
             Expr::Implicit(_, set) => self.member_of_implicit(element, *set),

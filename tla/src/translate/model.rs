@@ -2,11 +2,6 @@
 //!
 //! The translation takes the assumptions, the specification, the invariants, the constraints and the
 //! properties, in this order. `Lowering` turns the syntax tree (`Node`) of each into an `Expr`.
-//!
-//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`). The
-//! `Purpose` says whether the model is for model checking, or for the validation of a recorded run. An error
-//! is `invalid` if TLC would reject the spec too, and `unsupported` if only this engine may be unable to
-//! check it.
 use std::mem;
 
 use super::{
@@ -54,15 +49,12 @@ fn translate_once(
 ) -> Result<TranslatedModel, SpecError> {
     let (symbol_table, scope) = SymbolTable::of(modules, &root.name)?;
     let overrides = symbol_table.overrides(scope, config, purpose)?;
-    // The symbol table becomes `lowering.names`. Each field `at` is a source location, from which errors are
-    // built.
     let mut lowering = Lowering::new(symbol_table, scope, overrides, purpose, &root.at);
     lowering.mixes_types = matches!(comparisons, Comparisons::Checked);
     // TLC orders strings and model values by their first occurrence in the sources, and `CHOOSE` must follow
     // that order.
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
-    // Formulas begin in the scope of the root module, outside any prime or `ENABLED`. `with` changes the
-    // role, and `within` the scope.
+    // Formulas begin in the scope of the root module, outside any prime or `ENABLED`.
     let context = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
     let mut model = TranslatedModel::empty(
         lowering.names.variables.iter().map(|name| Name::from(*name)).collect(),

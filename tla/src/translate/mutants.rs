@@ -7,10 +7,6 @@
 //! The edits turn a guard into `TRUE`, flip a comparison, turn `\A` into `\E`, widen the set of an `\E`, and
 //! drop an assignment. The module `values` adds those that alter an assigned value. Spans are ranges of token
 //! indices.
-//!
-//! The `Form` of a syntax node is `Builtin` for a construct of the language, `Binding` for a quantifier or
-//! set filter, and `Call` for a name or definable operator. The path of a call has several names if it goes
-//! through an instance, as `I!Op` does.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,

@@ -6,10 +6,6 @@
 //! engine evaluate it to a plain value. Sets such as `SUBSET S` stay `implicit`, so that a membership test
 //! does not have to enumerate them.
 //!
-//! `lower` translates an operand in the current role. Its variants translate one as a `Value`: `lower_value`
-//! requires a given type, `lower_any` returns the inferred type, and `lower_set` returns the type of the
-//! elements. Errors point to the source location `self.at`.
-//!
 //! A model check must fail wherever TLC does, so it gets more run-time checks than trace validation.
 use super::{
     SpecError,
@@ -36,8 +32,6 @@ impl<'a> Lowering<'a> {
     /// While a variable has no next value, TLC tries every disjunct, also of a guard that is already true. An
     /// error in any ends its run.
     pub(super) fn evaluates_all_disjuncts(&self, cx: Context) -> bool {
-        // `self.level` is the highest TLA+ level (constant, state, action, temporal) among the operands
-        // translated so far.
         cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model_check()
     }
 
@@ -282,7 +276,6 @@ impl<'a> Lowering<'a> {
             // Only a SPECIFICATION has the role `Init`, and its `[][A]_v` is the next-state relation.
             ("[]", _, Some(("[A]_v", [action, subscript]))) => {
                 let role = if cx.role == Role::Init { Role::Next } else { Role::Value };
-                // `subscripted` translates the three parts `A`, `v` and `v'`.
                 Ok(Expr::BoxAction(self.subscripted(action, subscript, cx.with(role))?))
             }
             ("<>", _, Some(("<<A>>_v", [action, subscript]))) => {

@@ -9,12 +9,6 @@
 //! Sum(3)      becomes Expr::Recursive(the operator with its lowered body, [3])
 //! Sum(n - 1)  within that body becomes Expr::Call(the operator's name, [n - 1])
 //! ```
-//!
-//! `Lowering` is the translator's state. Its methods take a symbol as an index into the symbol table `names`,
-//! and return an expression with its inferred type (`Lowered`). `recursions` is the stack of the definitions
-//! whose bodies are being lowered. The context `cx` says where an expression stands: in which scope (set by
-//! `within`), in which role (set by `with`), and whether under a prime or an `ENABLED`. Each `at` is a source
-//! location, whose methods build errors.
 use std::iter;
 
 use super::{
@@ -133,8 +127,6 @@ impl<'a> Lowering<'a> {
             // The body is still being lowered, so assume that it assigns primed variables. Otherwise the call
             // would count as a guard.
             if role == Role::Next {
-                // `self.level` is the highest TLA+ level (constant, state, action, temporal) among the parts
-                // lowered so far.
                 self.level = self.level.max(Level::Action);
             }
             return Ok((wrap_if_value(call), result_type));

@@ -3,7 +3,6 @@
 //!
 //! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments,
 //! and level errors. TLC rejects these also where the model does not use the definition.
-//! A level says whether an expression is constant, or depends on a state, a step or a behaviour.
 use std::{collections::HashMap, iter};
 
 use super::{
@@ -444,6 +443,7 @@ impl<'a> SymbolTable<'a> {
         Scope(Some(self.links.len() - 1))
     }
 
+    /// Adds a symbol, with the arity of each of its parameters.
     pub(super) fn add_symbol(&mut self, meaning: Meaning<'a>, arities: Vec<usize>) -> usize {
         self.symbols.push(Symbol {
             meaning,

@@ -6,10 +6,6 @@
 //! ```text
 //! LET a == x + 1 IN a * a    becomes    Scope([7], Shared(7, x + 1) * Shared(7, x + 1))
 //! ```
-//!
-//! `Lowering` is the translator. `Lowered` is an expression with its type, and a `Term` adds the TLA+ level:
-//! constant, state, action or temporal. `self.level` is the highest level among the parts of the current
-//! expression so far.
 use std::ops::Range;
 
 use super::{

@@ -1,7 +1,6 @@
 //! The syntax tree of a TLA+ module, and the parser of its declarations and definitions.
 //!
-//! The parser is recursive descent, and most methods are named after the construct that they read. `is`,
-//! `take` and `expect` test for, consume and require a *sign*: an operator, bracket or keyword.
+//! The parser is recursive descent, and most methods are named after the construct that they read.
 use std::{ops::Range, sync::Arc};
 
 use super::{
@@ -172,7 +171,6 @@ impl<'a> Parser<'a> {
                 what: UnitKind::Extends(name),
             }));
         }
-        // `END` is the module's closing `====`.
         while !self.is(END) {
             if !self.take("----") {
                 // A definition or theorem with unknown syntax is skipped, so that the rest of the module
@@ -323,6 +321,7 @@ impl<'a> Parser<'a> {
         Some(self.ahead(0)).filter(|token| token.column > self.bullet_column)
     }
 
+    /// Says whether the next token is this operator, bracket or keyword.
     pub(super) fn is(&self, sign: &str) -> bool {
         self.peek().is_some() && self.is_ahead(0, sign)
     }
@@ -334,6 +333,7 @@ impl<'a> Parser<'a> {
         is_next
     }
 
+    /// Consumes this sign, or fails.
     pub(super) fn expect(&mut self, sign: &str) -> Result<(), SpecError> {
         if self.take(sign) { Ok(()) } else { Err(self.unexpected(&format!("`{sign}`"))) }
     }

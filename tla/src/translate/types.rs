@@ -44,6 +44,7 @@ impl TypeTable {
         TypeTable { shapes: vec![Shape::Scalar; 3] }
     }
 
+    /// Makes a type variable, which `unify` solves.
     pub(super) fn unknown(&mut self) -> Type {
         self.add(Shape::Unknown)
     }

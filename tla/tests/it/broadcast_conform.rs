@@ -1,11 +1,7 @@
 //! Trace validation of broadcast: the TLA+ spec accepts the traces of simulated runs under faults, and
 //! rejects corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. The required actions must occur in the traces,
-//! because any spec accepts a run in which little happens.
-//!
-//! In the spec, `Send` broadcasts a new message, `Deliver` hands one to the application, and `PassOn` relays
-//! delivered ones to a peer.
+//! The required actions must occur in the traces, because any spec accepts a run in which little happens.
 use synod_broadcast::{Config, Guarantee};
 use synod_lab::{Algorithm, broadcast::Broadcast};
 use synod_simulator::Fault;

@@ -1,8 +1,5 @@
 //! Trace validation of chain replication and CRAQ: the TLA+ specs accept the traces of simulated runs under
 //! faults, and reject corrupted traces.
-//!
-//! A trace has a JSON event for each action of the spec. A corruption edits the first suitable event from the
-//! index `start` on, and returns `None` if there is none.
 use std::time::Duration;
 
 use serde_json::Value as Json;

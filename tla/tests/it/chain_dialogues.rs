@@ -1,7 +1,4 @@
 //! Validates the golden dialogues of `synod-chain-replication` against its TLA+ specs.
-//!
-//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it,
-//! and its steps become events, one for each action of the spec.
 use std::fs;
 
 use synod_chain_replication::Reads;

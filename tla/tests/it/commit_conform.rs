@@ -1,14 +1,5 @@
 //! Trace validation of atomic commit: the TLA+ specs accept the traces of simulated runs under faults, and
 //! reject corrupted traces.
-//!
-//! A trace has a JSON event for each action of the spec. Its `post` is the node's state after the action. A
-//! call is a client's transaction.
-//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a
-//! trace is cut off.
-//!
-//! `Corruptions` damages a trace in three ways. It drops an action, or moves the receipt of a message before
-//! its sending, given pairs of message type and sending action. Or a `custom` function corrupts an event from
-//! the index `start` on, and returns `None` if none fits.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};

@@ -1,9 +1,4 @@
 //! Validates the golden dialogues of `synod-atomic-commit` against its TLA+ specs.
-//!
-//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it,
-//! and its steps become events, one for each action of the spec. `follow` validates the events.
-//! `Commit<P>` connects the protocol `P` to its spec: through `Conforms`, it gives the name of the spec and
-//! the values of its constants.
 use std::{fs, path::PathBuf};
 
 use serde_json::json;
@@ -51,8 +46,6 @@ where
     for name in names {
         let (events, verdict) = validate_dialogue::<P>(&specs, name);
         assert!(events.len() >= 8, "{name}: only {} actions", events.len());
-        // `states` counts the states of the spec that were visited, with the initial one. `matched` is the
-        // index of the rejected event.
         match verdict {
             // A crash is the exception: it leaves open which messages the node had sent.
             Followed::Accepted { states } if events.iter().any(|event| event["action"] == "Crash") => {

@@ -336,8 +336,12 @@ pub(crate) fn duplicate_next_action(mut events: Vec<Json>, index: usize, action:
 }
 
 /// Returns the index of the first matching event, starting at `from`.
-pub(crate) fn find_event_from(events: &[Json], from: usize, holds: impl Fn(&Json) -> bool) -> Option<usize> {
-    (from..events.len()).find(|index| holds(&events[*index]))
+pub(crate) fn find_event_from(
+    events: &[Json],
+    from: usize,
+    predicate: impl Fn(&Json) -> bool,
+) -> Option<usize> {
+    (from..events.len()).find(|index| predicate(&events[*index]))
 }
 
 fn first_difference(events: &[Json], copy: &[Json]) -> String {

@@ -1,11 +1,7 @@
 //! Trace validation of the delta-state CRDT replicas: the TLA+ spec accepts the traces of simulated runs
 //! under faults, and rejects corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. The nodes replicate a document, the board, of which
-//! the spec models only the set of tags. An interval is a batch of deltas for a peer, and `m` is the message
-//! that an event handles.
-//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a
-//! trace is cut off.
+//! The nodes replicate a document, the board, of which the spec models only the set of tags.
 use serde_json::{Value as Json, json};
 use synod_crdt::replica::{Config, Replication};
 use synod_lab::{Algorithm, crdt::Crdt};

@@ -4,11 +4,6 @@
 //! The edits change steps, and not the actions derived from them. `made_consistent` then repairs the
 //! simulator's own steps, such as the sync of a removed record, so that a run is rejected for the planted bug
 //! and not for such a leftover.
-//!
-//! A step is a line of the trace as JSON: `what.handled` has the node's `input` and its `effects`, such as
-//! `Send`, `Persist` and `Reply`. A `Send` or a `Message` is the pair `[node, message]`, and a `Reply` is
-//! `[caller, answer]`: `Done`, or the redirect `Elsewhere`. A run conforms if the TLA+ spec accepts the
-//! actions derived from its steps. Each row of `algorithms!` has a type, its number of nodes, and its edits.
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -53,7 +48,6 @@ macro_rules! algorithms {
     )*};
 }
 
-// `Raft` has fixed members and keeps its whole log, and `FullRaft` has all extensions.
 algorithms! {
     figure_2: Raft, 3, [EARLY_ANSWER_EDITS, KV_EDITS, RAFT_EDITS, LEADER_READ_EDITS];
     raft: FullRaft, 3, [EARLY_ANSWER_EDITS, KV_EDITS, RAFT_EDITS, LEADER_READ_EDITS];

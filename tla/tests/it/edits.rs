@@ -1,13 +1,5 @@
 //! Mutation tests of the TLA+ specs: each edit in an `edits.toml` violates the properties that it names, and
 //! each property can be violated.
-//!
-//! An `Edit` is a bug planted in a spec by a text replacement. `what` describes it, `breaks` and `also` name
-//! the properties, and `unnoticed_by` returns those that still hold. A model's `when` says who checks it:
-//! these tests (`Test`), TLC in CI (`Ci`), or nobody by default (`Asked`).
-//!
-//! `checkout_specs` opens the specs of this repository, and `Engine::TlaChecker` is the built-in checker. A
-//! model named `bug_…` or `wit_…` (a witness) is meant to fail without an edit, and its own `breaks` names
-//! the violated property.
 use std::collections::BTreeSet;
 
 use insta::assert_snapshot;

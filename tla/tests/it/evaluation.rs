@@ -1,9 +1,5 @@
 //! Tests of the built-in TLA+ engine's evaluator: caching changes no value, and recursion takes no
 //! exponential time.
-//!
-//! `module_with_line` adds its text to the module `M`, which has `Init == x = 0` and `Next == x' = 1 - x`.
-//! `refused_construct` returns what the engine reports as unsupported, and its last argument is the file and
-//! line that the report must name.
 use insta::assert_snapshot;
 use synod_tla::Verdict;
 

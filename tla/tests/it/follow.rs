@@ -1,13 +1,7 @@
 //! Tests of trace validation (`follow`) on small traces: which are accepted, and how a rejection is
 //! explained.
 //!
-//! The specs are `raft/Raft` with three servers, and the toy `DICE_TRACE` below. Each event names an `action`
-//! of the spec and its `node`. An event may add the received message `m`, and the node's state after the
-//! step, `post`. The spec's variable `l` is the position of the next event, counted from 1, and `Ev` is that
-//! event.
-//!
-//! `follow(specs, "dice/Dice", constants, events)` validates with the module `DiceTrace`, and counts the
-//! `states` that it visits.
+//! The specs are `raft/Raft` with three servers, and the toy `DICE_TRACE` below.
 use std::{
     fs,
     path::{Path, PathBuf},

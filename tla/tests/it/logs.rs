@@ -1,7 +1,6 @@
 //! Tests of `validate_log`, which validates a user's JSON log against an ordinary TLA+ spec.
 //!
-//! An expected result begins with `accepted STEPS`, `rejected LINE`, `undecided REASON` or `error MESSAGE`. A
-//! report's `misfit` is the first line that the spec does not allow.
+//! An expected result begins with `accepted STEPS`, `rejected LINE`, `undecided REASON` or `error MESSAGE`.
 use std::fs;
 
 use serde_json::json;

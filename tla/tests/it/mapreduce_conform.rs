@@ -1,13 +1,5 @@
 //! Trace validation of MapReduce: the TLA+ spec accepts the traces of simulated runs under faults, and
 //! rejects corrupted traces.
-//!
-//! A trace has a JSON event for each action of the spec. The field `n` numbers an assignment, and `m` is the
-//! message that an event handles.
-//!
-//! The coordinator takes a job (`Accept`), hands out a task (`Assign`), records its result (`Commit`), drops
-//! a failed attempt (`Kill`), or gives up on a worker (`LoseWorker`). A worker starts a task (`Begin`),
-//! fetches its input (`Read`), and completes it (`CarryOut`) or fails (`Fail`). With `Forget`, a worker
-//! deletes the map outputs of finished jobs.
 use std::time::Duration;
 
 use serde_json::Value as Json;

@@ -1,7 +1,5 @@
 //! With the built-in engine, each model's result matches `expected.toml`.
 //!
-//! A model is a TLA+ module with a cfg. It either holds with a pinned number of `distinct` states, or
-//! `breaks` a property: a witness (`wit_*`) shows that a state is reachable, and a `bug_*` has a planted bug.
 //! Models with `When::Test` are checked here, and those with `When::Ci` by TLC.
 use std::{
     collections::BTreeSet,

@@ -1,9 +1,6 @@
 //! On users' modules, the built-in engine (`Engine::TlaChecker`) gives TLC's verdict or none.
 //!
 //! The verdicts for `tests/specs` are TLC's. `scripts/compare-engines tla/tests/specs` confirms them.
-//!
-//! A refusal means that the engine leaves the spec to TLC. `spec_error` instead returns an error that blames
-//! the spec. An expected verdict is the name of the violated property, or the number of states if all hold.
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
@@ -19,6 +16,7 @@ pub(crate) fn specs() -> PathBuf {
     crate::tla_folder().join("tests/specs")
 }
 
+/// Returns the violated property, or the number of states if all properties hold.
 pub(crate) fn verdict_text(report: &Report) -> String {
     match &report.outcome.verdict {
         Verdict::Holds => format!("{} states", report.outcome.distinct),
@@ -32,6 +30,7 @@ pub(crate) fn empty_spec_dir() -> SpecDir {
     SpecDir::at(crate::tla_folder()).copy("src").expect("a temporary folder")
 }
 
+/// Checks a module with the built-in engine.
 pub(crate) fn model_check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
     let specs = empty_spec_dir();
     Module { tla: specs.write("M.tla", tla)?, cfg: specs.write("M.cfg", cfg)? }

@@ -1,17 +1,8 @@
 //! Trace validation of single-decree Paxos and Multi-Paxos: the TLA+ specs accept the traces of simulated
 //! runs under faults, and reject corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. Its `m` is the message that it handles. An epoch
-//! numbers a set of acceptors: an event's `reconfigured` lists those that it starts, and `schedule` those in
-//! a snapshot. The required action `Choose.reconfigured` is a `Choose` in which that field is not empty. The
-//! runs of a test must contain each of its required actions.
-//!
-//! In Multi-Paxos, the leader marks slots as chosen in `Choose`, and another server does so in `Learn`.
-//! `Reexecute` applies chosen slots again after a restart. An event's `bal` and `val` are its ballot and
-//! value, and a TLA+ set is written as `{"$set": […]}`.
-//!
-//! Each corruption at the end of this file edits a trace from the index `start` on, or returns `None` if it
-//! finds no suitable event.
+//! The runs of a test must contain each of its required actions. `Choose.reconfigured` requires a `Choose` in
+//! which that field is not empty.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};

@@ -1,11 +1,8 @@
 //! Trace validation of ABD registers and Dynamo: the TLA+ specs accept the traces of simulated runs under
 //! faults, and reject corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. An event also lists what its node replied, stored
-//! and sent. `{"$set": [..]}` is the JSON form of a TLA+ set.
-//!
-//! `Runs` gives the number of seeds, and the client operations in each run. Each of a test's
-//! `required_actions` must occur at least five times, because any spec accepts a run in which little happens.
+//! Each of a test's `required_actions` must occur at least five times, because any spec accepts a run in
+//! which little happens.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -58,8 +55,7 @@ fn runs_of_dynamo_are_behaviours_of_the_spec() {
 #[ignore = "slow"]
 fn runs_of_dynamo_with_lost_disks_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 5, cluster_sizes: &[5], operations: 20, faults: &[Fault::Wipe], ..RUNS };
-    // `Wipe` erases a disk. `losing_disks` turns off the collection of tombstones, which relies on durable
-    // state.
+    // A run that wipes disks must not collect tombstones, which relies on durable state.
     let setup = runs.setup_with(|nodes| Dynamo::losing_disks(Dynamo::config(nodes)));
     let required_actions = ["Wipe"];
     assert_runs_conform_with_setup::<Dynamo>(

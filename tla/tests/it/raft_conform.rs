@@ -1,10 +1,7 @@
 //! Trace validation of basic Raft: `Raft.tla` accepts the traces of simulated runs under faults, and rejects
 //! corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. The required actions must occur in the traces,
-//! because any spec accepts a run in which little happens.
-//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a
-//! trace is cut off.
+//! The required actions must occur in the traces, because any spec accepts a run in which little happens.
 use serde_json::Value as Json;
 use synod_lab::raft::Raft;
 use synod_simulator::Fault;

@@ -1,7 +1,4 @@
 //! Validates the golden dialogues of `synod-raft` against `Raft.tla`.
-//!
-//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it,
-//! and its steps become events, one for each action of the spec.
 use std::fs;
 
 use serde_json::json;
@@ -30,7 +27,6 @@ fn dialogues_are_behaviours_of_the_spec() {
             continue;
         }
 
-        // `Stage` wraps the cluster that has executed the script's commands.
         let (script::Stage(cluster), _transcript) = play(&fs::read_to_string(&path).expect("it can be read"));
         let events = to_spec_events::<Raft>(&cluster.steps);
         // The spec's constant `Server` is the set of the nodes' names: n1, n2 and so on.

@@ -2,11 +2,6 @@
 //! `FullRaft.tla` accepts simulated runs, and rejects traces that were edited to break a rule of these
 //! features.
 //!
-//! `record_trace` converts a run to JSON events, one per action of the spec. In an event, `m` is the handled
-//! message, and `post` is the node's state afterwards. `Original::follow` validates a trace, and returns
-//! `None` if the spec rejects it. `accepts_copy` validates an edited copy. Each of a test's
-//! `required_actions` must occur at least five times in its runs.
-//!
 //! A server that has lost its disk restarts blank, with a new disk number, and asks to join. The leader
 //! appends an admission entry for that disk. Once admitted, the server may not campaign until its log has
 //! reached a given position, its floor.
@@ -160,7 +155,7 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
             event["m"].as_object_mut().expect("a message is an object").remove("disk");
         }
     }
-    // `arranged` is the last pass of the conversion to events, and adapts the traces of earlier versions.
+    // The last pass of the conversion to events adapts the traces of earlier versions.
     let arranged = FullRaft::postprocess((0..).zip(events).collect());
     assert!(is_accepted(&arranged.into_iter().map(|(_, event)| event).collect::<Vec<_>>()));
 }

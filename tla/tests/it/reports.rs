@@ -1,9 +1,4 @@
 //! The `Report` of a TLA+ model check says what was checked, and what was not.
-//!
-//! `module_with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`.
-//! `model_check(module, cfg)` runs the built-in TLA+ engine (`Engine::TlaChecker`), and `verdict_text` gives
-//! the violated property or the number of states. `spec_error(line, cfg)` returns the message with which such
-//! a check fails.
 use std::{sync::Mutex, time::Duration};
 
 use insta::assert_snapshot;

@@ -1,15 +1,8 @@
 //! Trace validation of distributed snapshots and stream checkpoints: the TLA+ specs accept the traces of
 //! simulated runs under faults, and reject corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. Snapshots are taken with Chandy–Lamport markers, or
-//! with coloured messages, which need no ordered channels. The stream is a pipeline that takes checkpoints
-//! with aligned or unaligned barriers.
-//!
-//! The runs must take each of the `required_actions` at least five times. A corrupted trace lacks one of the
-//! `actions_to_drop`, or has a `custom` edit, which here falsifies a number in the replies, disk records or
-//! packets of one event. No receipt is moved before its sending, because `message_sending_actions` is empty.
-//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a
-//! trace is cut off.
+//! Snapshots are taken with Chandy–Lamport markers, or with coloured messages, which need no ordered
+//! channels. The stream is a pipeline that takes checkpoints with aligned or unaligned barriers.
 use serde_json::{Value as Json, json};
 use synod_lab::{
     Algorithm,

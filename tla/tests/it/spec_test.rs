@@ -1,12 +1,4 @@
 //! Tests of `SpecTest`, the model-based tester, on small TLA+ specs.
-//!
-//! `SpecTest` walks a spec's transitions, has a `Driver` apply each step to the code under test, and compares
-//! their states. It returns the `Coverage` of the transitions, or a `Mismatch` with the path of actions that
-//! leads to it.
-//!
-//! `step.arg(n)` reads an argument of the action, and `step.var(name)` a variable of the spec after the step.
-//! `Coverage::taken` counts the transitions that the code took, and `not_taken` counts the others by action.
-//! A mismatch `reproduces` if a fresh driver fails again.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -265,8 +257,6 @@ fn a_large_model_is_sampled_by_its_seed() {
     let (_dir, test) = spec(UNBOUNDED_COUNTER, "");
     let sample = |seed| run(&test.clone().max_steps(500).seed(seed), |_, step| step.var("x")).unwrap();
     let coverage = sample(1);
-    // `sampled_by` has the seed if a limit stopped the test, and `is_counted` says whether the whole model
-    // was explored.
     assert_eq!((coverage.steps, coverage.sampled_by, coverage.is_counted), (500, Some(1), false));
     assert!(coverage == sample(1) && coverage.taken != sample(2).taken);
     let max_bytes = 50_000;

@@ -1,8 +1,5 @@
 //! The built-in TLA+ model checker gives the same counts and the same counterexample on any number of
 //! threads.
-//!
-//! `Engine::TlaChecker` is that checker. `verdict_text` gives the violated property, or the number of states
-//! if all properties hold.
 use synod_tla::{Engine, Module, Options};
 
 use crate::modules::{empty_spec_dir, verdict_text};

@@ -1,8 +1,5 @@
 //! An example to copy: a two-phase commit in plain async Rust, tested against Gray and Lamport's spec.
 //!
-//! `SpecTest` walks the transitions of the spec's model, and `coverage.taken` counts them. The `Driver`
-//! applies each action to the code, and returns the state that is compared with the spec's variables.
-//!
 //! The spec calls a participant RM (resource manager), and the coordinator TM (transaction manager). The
 //! model `small` has three participants. The model `wit_all_commit` has a deliberately false invariant, whose
 //! counterexample is a run in which all commit.

@@ -1,10 +1,5 @@
 //! A typo is reported as a typo, with its place and a suggestion. TLA+ that the built-in engine does not know
 //! is not a typo.
-//!
-//! `module_with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`.
-//! `model_check(module, cfg)` runs the built-in TLA+ engine, and `verdict_text` gives the violated property
-//! or the number of states. `refused_construct` returns the construct that is reported as unsupported at this
-//! file and line.
 use insta::assert_snapshot;
 use synod_tests_child::redacted;
 use synod_tla::{Engine, Module, TlaError};

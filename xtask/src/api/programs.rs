@@ -2,9 +2,6 @@
 //!
 //! The manifests are derived from the release's, so today's tests and their helper crates are free to change.
 //! They name no version of our crates, so the verdict does not depend on it.
-//!
-//! Throughout, `released` is the workspace of the last release, and `crates` is the workspace under test.
-//! `imports` is Rust code with one `use` for each public path of the release.
 use std::{collections::BTreeMap, path::PathBuf};
 
 use serde_json::json;

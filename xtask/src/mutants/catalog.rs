@@ -1,7 +1,4 @@
 //! Reads `*/mutants/*.toml`. `xtask/README.md` describes the format.
-//!
-//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep
-//! of simulated seeds, a model check, or a named test.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,

@@ -4,9 +4,7 @@
 //! unoptimised build, and a sweep or a model check goes on with a release build only if it has found nothing
 //! within a small budget.
 //!
-//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep
-//! of simulated seeds, a model check, or a named test. A catch counts only if the same detector passes
-//! without the mutant.
+//! A catch counts only if the same detector passes without the mutant.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs::{self, File},
@@ -73,7 +71,8 @@ struct Profile {
 
 #[derive(Deserialize)]
 struct SweepReport {
-    stories: Vec<Counterexample>,
+    #[serde(rename = "stories")]
+    counterexamples: Vec<Counterexample>,
 }
 
 /// A shrunk counterexample in the report of `synod sweep --json`. It is a list of actions or, if it
@@ -197,7 +196,7 @@ impl<'a> Bench<'a> {
             let (profile, to) = if from < quick_end { ("quick", quick_end) } else { ("release", seeds.end) };
             let synod = self.build(Some(mutant), detector, profile)?.executable;
             let Some(counterexample) =
-                self.synod::<SweepReport>(&synod, &line(from, to), &out)?.stories.pop()
+                self.synod::<SweepReport>(&synod, &line(from, to), &out)?.counterexamples.pop()
             else {
                 from = to;
                 continue;
@@ -210,11 +209,11 @@ impl<'a> Bench<'a> {
             }
             let control: SweepReport =
                 self.synod(unmutated, &line(*seed, from), &self.empty_folder("_unmutated")?)?;
-            ensure!(control.stories.is_empty(), "seed {seed} fails without the mutant, too");
+            ensure!(control.counterexamples.is_empty(), "seed {seed} fails without the mutant, too");
 
             let file = |ending: &str| out.join(format!("{}-seed-{seed}.{ending}", mutant.algorithm));
             self.save_diagram(&synod, &file("replay.jsonl"), &out)?;
-            if let Some(folder) = &self.options.stories {
+            if let Some(folder) = &self.options.tests_folder {
                 let test = folder.join(format!("{}_{}.rs", mutant.algorithm, mutant.name).replace('-', "_"));
                 let copied = fs::create_dir_all(folder).and_then(|()| fs::copy(file("rs"), &test));
                 copied.with_context(|| format!("cannot write {}", test.display()))?;

@@ -35,8 +35,10 @@ pub(super) struct Options {
     pub(super) by: Option<Kind>,
     pub(super) seeds: Range<u64>,
     pub(super) time_limit: Duration,
-    pub(super) stories: Option<PathBuf>,
+    /// Where `--stories` writes each counterexample as a Rust test.
+    pub(super) tests_folder: Option<PathBuf>,
     pub(super) sample: Option<usize>,
+    /// The text that seeds a sample.
     pub(super) rotation: Option<String>,
 }
 
@@ -67,7 +69,7 @@ impl Options {
                         value().and_then(positive).ok_or_else(|| needs("whole seconds, above 0"))?;
                     options.time_limit = Duration::from_secs(seconds.into());
                 }
-                "--stories" => options.stories = Some(value().ok_or_else(|| needs("a folder"))?.into()),
+                "--stories" => options.tests_folder = Some(value().ok_or_else(|| needs("a folder"))?.into()),
                 "--sample" => {
                     options.sample =
                         Some(value().and_then(positive).ok_or_else(|| needs("a number above 0"))? as usize);
@@ -80,7 +82,7 @@ impl Options {
         if options.rotation.is_some() && options.sample.is_none() {
             return Err(wrong("--rotation needs --sample"));
         }
-        if options.stories.is_some() && *options.by.get_or_insert(Kind::Sweep) != Kind::Sweep {
+        if options.tests_folder.is_some() && *options.by.get_or_insert(Kind::Sweep) != Kind::Sweep {
             return Err(wrong("only a sweep writes --stories"));
         }
         Ok(options)

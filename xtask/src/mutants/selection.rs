@@ -1,8 +1,4 @@
 //! Chooses the mutants of a run, by name or as a sample.
-//!
-//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep
-//! of simulated seeds, a model check, or a named test. Its family is the top-level folder of its file. The
-//! `rotation` is the text that seeds a sample.
 use std::{
     collections::BTreeSet,
     hash::{DefaultHasher, Hash, Hasher},

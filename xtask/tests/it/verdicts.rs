@@ -2,8 +2,7 @@
 //! the function `fails`.
 //!
 //! The command is `cargo x mutants`. It plants each bug (mutant) by a text replacement, and expects a test or
-//! a sweep of seeds to catch it. Without a mutant, only seed 9000 fails. In a sweep's report, `stories` lists
-//! the counterexamples.
+//! a sweep of seeds to catch it. Without a mutant, only seed 9000 fails.
 use std::{fs, path::Path};
 
 use synod_xtask::mutants;
@@ -39,8 +38,8 @@ const WORKSPACE: [(&str, &str); 8] = [
             let Some(seeds) = std::env::args().nth(4) else { return };
             let (from, to) = seeds.split_once("..").unwrap();
             let seed = (from.parse().unwrap()..to.parse().unwrap()).find(|seed| synod_lab::fails(*seed));
-            let story = |seed| format!(r#"{{"seed":{seed},"property":"P","actions":3,"needs_timing":false}}"#);
-            println!(r#"{{"stories":[{}]}}"#, seed.map(story).unwrap_or_default());
+            let counterexample = |seed| format!(r#"{{"seed":{seed},"property":"P","actions":3,"needs_timing":false}}"#);
+            println!(r#"{{"stories":[{}]}}"#, seed.map(counterexample).unwrap_or_default());
         }"##,
     ),
     ("README.md", "No mutant changes this file.\n"),

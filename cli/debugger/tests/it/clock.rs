@@ -29,8 +29,8 @@ fn a_run_that_fails_only_strict_serializability_says_so() {
     let mut session = after_a_write_on_plain_clocks();
     let state = order(&mut session, "ask n2 x; round");
     assert_eq!(state["violation"]["property"], "Strict Serializability");
-    let story = state["violation"]["story"].as_str().expect("it is text");
-    assert!(story.starts_with("serializable, but not strict-serializable: "), "{story}");
+    let message = state["violation"]["story"].as_str().expect("it is text");
+    assert!(message.starts_with("serializable, but not strict-serializable: "), "{message}");
     assert!(list(&state["held"]).contains(&json!("Serializability")), "{state}");
     assert_eq!(saved(&mut session, "spanner").violation.property, "Serializability");
 }

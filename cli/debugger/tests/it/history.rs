@@ -1,9 +1,4 @@
 //! The commands of a session determine its run, and can be taken back.
-//!
-//! `session(algorithm, nodes)` opens a debugger session. `order` executes commands, whose times are in
-//! microseconds, and returns the state as JSON. There, `held` lists the properties that hold and `told` is
-//! the message about the last command. `missing` lists the messages that never arrived, and `instead N`
-//! delivers one of them.
 use insta::assert_snapshot;
 use synod_lab::explore::Options;
 use synod_model_check::{Engine, Limits};
@@ -126,8 +121,8 @@ fn a_simulated_run_is_continued_in_the_state_that_its_timeline_shows() {
     let subject = &entry("raft").subject;
     let config = Config { nodes: 3, clients: 2, ..Config::new(3) }.with_faults(&[Fault::Loss, Fault::Crash]);
     let node = (subject.node)(&config);
-    let course = Schedule::Timed(Box::new(config));
-    let run = Counterexample { seed: Some(3), nodes: 3, node, violation: no_violation(""), course };
+    let schedule = Schedule::Timed(Box::new(config));
+    let run = Counterexample { seed: Some(3), nodes: 3, node, violation: no_violation(""), course: schedule };
     let (played, warning) = until(subject, &run, 1_500).expect("it is near");
     assert_eq!(warning, "");
     assert!(played.actions().iter().any(|line| line.text.ends_with("is lost")), "what was lost stays lost");

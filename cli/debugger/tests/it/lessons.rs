@@ -1,10 +1,5 @@
 //! Checks that two walk-throughs end as they should: the lost write of `docs/stage.md`, and a transaction
 //! that blocks.
-//!
-//! `session(algorithm, nodes)` opens a debugger session. `order` executes commands, whose times are in
-//! microseconds, and returns the state as JSON. There, `held` lists the properties that hold and `told` is
-//! the message about the last command. `waiting` lists the clients with an unanswered call. A caption is the
-//! timeline's sentence about a notable step.
 use insta::assert_snapshot;
 
 use super::*;

@@ -1,8 +1,6 @@
 //! Tests the interactive debugger by sending it the commands that its web page sends.
 //!
-//! A response has the session's `state` and its `film`, the timeline's data: an array with the captions at
-//! index 8 and the clients' calls at index 9. In the state, `beyond` lists the injected faults that the
-//! algorithm does not claim to tolerate. Times are in microseconds.
+//! Times are in microseconds.
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use synod_cli_debugger::{Answer, Session};
@@ -113,15 +111,15 @@ fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
 
 #[test]
 fn a_request_is_spelled_as_it_is_typed() {
-    for (name, typed) in
+    for (name, label) in
         [("raft", "x=1"), ("multipaxos", "get y"), ("3pc", "x=1, get z"), ("crdt", "tag 1#2")]
     {
         let mut session = session(name, 3);
         assert_eq!(
-            order(&mut session, &format!("ask n2 {typed}"))["last_action"],
-            format!("c1 asks n2: {typed}")
+            order(&mut session, &format!("ask n2 {label}"))["last_action"],
+            format!("c1 asks n2: {label}")
         );
-        assert_eq!(read(&session.get("state"))["film"][9][0][1], typed, "{name}");
+        assert_eq!(read(&session.get("state"))["film"][9][0][1], label, "{name}");
     }
 }
 

@@ -1,9 +1,4 @@
 //! Running nodes say whether they are ready, hand over, read their files again, and limit their clients.
-//!
-//! `Cluster::new(name, nodes)` writes a config, `start` runs one node until its result is dropped, and `says`
-//! waits for a line in that node's log. `page` and `metric` take a node's id.
-//! `frame(kind, flags, stream, content)` builds an HTTP/2 frame: kind 0 is DATA, 1 HEADERS, 4 SETTINGS and 7
-//! GOAWAY.
 use std::{
     fs,
     io::{Read, Write},
@@ -17,8 +12,8 @@ use super::{Cluster, eventually, frame};
 use crate::{exits, read_file, stderr, synod};
 
 #[track_caller]
-fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    eventually(what, || holds().then_some(()));
+fn until(what: &str, mut condition: impl FnMut() -> bool) {
+    eventually(what, || condition().then_some(()));
 }
 
 impl Cluster {

@@ -36,10 +36,10 @@ struct Nodes {
     running: BTreeMap<u16, Child>,
 }
 
-/// Polls until `holds` returns true. After `TIMEOUT`, panics with the message that `what` returns.
-fn until(what: impl Fn() -> String, mut holds: impl FnMut() -> bool) {
+/// Polls until `condition` returns true. After `TIMEOUT`, panics with the message that `what` returns.
+fn until(what: impl Fn() -> String, mut condition: impl FnMut() -> bool) {
     let began = Instant::now();
-    while !holds() {
+    while !condition() {
         assert!(began.elapsed() < TIMEOUT, "{}", what());
     }
 }
@@ -210,7 +210,7 @@ impl Nodes {
 
     /// Asserts that the store has this value.
     #[track_caller]
-    fn holds(&self, key: &str, value: &str) {
+    fn assert_value(&self, key: &str, value: &str) {
         let found = self.call(&Operation::Get { key: key.into() });
         assert_eq!(found, Outcome::Value(Some(value.into())), "{key}");
     }

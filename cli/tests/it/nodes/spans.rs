@@ -1,8 +1,4 @@
 //! The spans and metrics that real nodes send to a collector, and links that are cut by hand.
-//!
-//! `Cluster::new(name, nodes)` configures Raft processes, and `start_after` runs a shell command before it
-//! starts one. `synod cluster --cuttable` starts a cluster whose links `synod cluster cut` can cut.
-//! `frame(kind, flags, stream, content)` builds an HTTP/2 frame: kind 0 is DATA, 1 HEADERS and 4 SETTINGS.
 use std::{
     io::{Read, Write},
     net::TcpStream,

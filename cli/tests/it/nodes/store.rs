@@ -1,8 +1,7 @@
 //! `synod kv` and `synod call` against real nodes.
 //!
-//! `Cluster::new(name, nodes)` configures real processes, and `refuses(command, code, text)` asserts an exit
-//! code and an error. The codes are 1 for a negative answer, 2 for a refusal, 3 for an unknown outcome and 10
-//! if no node is reached.
+//! The exit codes are 1 for a negative answer, 2 for a refusal, 3 for an unknown outcome and 10 if no node is
+//! reached.
 use std::time::Instant;
 
 use insta::assert_snapshot;

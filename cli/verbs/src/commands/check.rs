@@ -1,8 +1,4 @@
 //! `synod check`: every behaviour of a small cluster within a budget of faults.
-//!
-//! A scope is a named model-checking configuration: a cluster, a start state, and a budget that limits the
-//! crashes, drops, timers and requests of one path. `Listed` describes one. A search may return two paths:
-//! `found` leads to a violation, and `shown` to the event of `--show`.
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -185,7 +181,7 @@ fn write(entry: &Entry, exploration: &CheckReport, folder: Folder) -> anyhow::Re
     let found = found.map(|found| (&*found.violation.property, found));
     // The path to an event is stored as a counterexample too, whose `story` describes the event. That text
     // names its files.
-    let shown = exploration.shown.as_ref().map(|shown| (&*shown.violation.story, shown));
+    let shown = exploration.shown.as_ref().map(|shown| (shown.violation.message(), shown));
     if found.is_none() && shown.is_none() {
         return Ok(Vec::new());
     }

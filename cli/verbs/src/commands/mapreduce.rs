@@ -20,7 +20,7 @@ mod programs;
 mod properties;
 mod report;
 mod hadoop_options;
-pub(crate) use hadoop_options::typed;
+pub(crate) use hadoop_options::translate_options;
 use programs::ProgramArgs;
 
 const EXAMPLES: &str = "\

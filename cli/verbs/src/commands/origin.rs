@@ -1,7 +1,4 @@
 //! Checks that a recorded run is played with the code that made it.
-//!
-//! A `Recording` is the fingerprint at the end of a replay file: the crate that made the run, and hashes of
-//! its steps. A `Subject` is this program's implementation of the algorithm.
 use std::{io::Read, path::Path};
 
 use anyhow::anyhow;

@@ -1,8 +1,6 @@
 //! `synod play`: serves the interactive debugger to a browser on this machine.
 //!
-//! The session starts from a `Counterexample`, which here is any replayable run, possibly empty and without a
-//! violation. An HTML timeline (a film) embeds its replay file, which is called its origin. A `Recording` is
-//! the fingerprint at the end of a replay file: the crate that made the run, and hashes of its steps.
+//! The session starts from any replayable run, which may be empty and need not have a violation.
 use std::{
     io::{BufRead, Read},
     path::Path,

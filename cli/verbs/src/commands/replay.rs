@@ -1,8 +1,7 @@
 //! `synod replay`: plays a counterexample again, up to any of its steps.
 //!
 //! The replay is printed as a diagram with one row for each step. If the file has a `recording` (hashes of
-//! its steps), a warning names the first step at which this program's code differs. In the JSON, `as_told`
-//! means that the replay ended in the violation that the file records.
+//! its steps), a warning names the first step at which this program's code differs.
 use std::{io::ErrorKind, path::PathBuf};
 
 use anstream::{eprintln, println};

@@ -2,7 +2,7 @@
 //!
 //! The first simulation only checks and summarises. Since it is deterministic, it is repeated to record the
 //! trace, when the times of the main events (`moments`) are known and a long run can be excerpted around
-//! them. `node` is the nodes' configuration as JSON, and a lecture is an algorithm's small demonstration run.
+//! them.
 use std::{
     fs,
     hash::{BuildHasher, RandomState},

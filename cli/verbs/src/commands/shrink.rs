@@ -1,8 +1,7 @@
 //! `synod shrink`: shortens a counterexample, or the trace of a run that failed.
 //!
 //! A counterexample is a list of untimed actions or, if it needs timing, a simulated run whose size is
-//! counted in deviations, the random choices that differ from a fault-free run. `investigate` repeats a
-//! simulated run and shrinks it. `Found` has the result, its size `before`, and the effort spent.
+//! counted in deviations, the random choices that differ from a fault-free run.
 use std::{
     io::BufRead,
     path::{Path, PathBuf},

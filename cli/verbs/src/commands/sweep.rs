@@ -1,10 +1,4 @@
 //! `synod sweep`: runs many seeds, each with a cluster and faults of its own, and shrinks the runs that fail.
-//!
-//! A `Tally` has the totals of a sweep or of one shard, and `left` counts its seeds that were not run.
-//! `Coverage` counts the seeds in which each property was checked. A `Report` is one shrunk counterexample,
-//! and a violation's `story` is its message. A counterexample is a list of untimed actions or, if it needs
-//! timing, a simulated run whose size is counted in deviations, the random choices that differ from a
-//! fault-free run.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -178,8 +172,8 @@ fn execute(
             let message =
                 tally.violated.iter().find(|violated| violated.seed == seed).map_or("", |it| &it.story);
             eprintln!("seed {seed}: shrinking its counterexample: {message}");
-            // A `Limit` is a guard for the time limit of shrinking. Dropping it restores the earlier limit,
-            // so the old one must go before the new one starts.
+            // Dropping the guard restores the earlier time limit, so the old one must go before the new one
+            // starts.
             drop(limit.take());
             limit = Some(Limit::start(shrink_timeout, |line| eprintln!("{line}")));
         }

@@ -1,6 +1,6 @@
 //! The cost of one decision in Raft and in PBFT.
 //!
-//! A decision is one committed write. A `Contestant` is an algorithm that can be simulated under a `Load`.
+//! A decision is one committed write.
 use std::{collections::BTreeMap, fmt::Write as _, time::Duration};
 
 use synod_lab_core::comparison::{Contestant, Load, Measured};

@@ -1,8 +1,4 @@
 //! The measurements of the comparison page, and their workloads.
-//!
-//! A `Contestant` is an algorithm, and its `victims` are the roles whose crash is measured. In a `Load`,
-//! `think` is a client's pause between calls, `patience` its retry timeout, and `window` the interval of
-//! virtual time that is measured.
 use std::time::Duration;
 
 use synod_protocol::NodeId;

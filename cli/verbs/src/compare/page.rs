@@ -1,8 +1,4 @@
 //! Writes the measurements as a page with tables and plots.
-//!
-//! In each `Measured`, `clean`, `dirty` and `writes` are latencies, and `read_at` and `wrote_at` are
-//! completion times. A read is dirty if a CRAQ server had to ask the tail. `losses` are runs in which one
-//! server crashes.
 use std::{
     fmt::Write as _,
     fs,

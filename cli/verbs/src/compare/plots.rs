@@ -1,8 +1,4 @@
 //! Turns the measurements into plots with a column of panels for each algorithm.
-//!
-//! In each `Measured`, `clean`, `dirty` and `writes` are latencies, and `read_at` and `wrote_at` are
-//! completion times. A read is dirty if a CRAQ server had to ask the tail. `losses` are runs in which one
-//! server crashes.
 use std::{ops::Range, time::Duration};
 
 use plotters::style::RGBColor;

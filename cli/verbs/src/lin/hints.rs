@@ -1,8 +1,6 @@
 //! Suggests mistakes in the parsing or recording of a history that could explain a violation.
 //!
-//! The blamed response is that of `violation.stuck`, the operation that the linearizability search could not
-//! place. Each hint checks the history again under another assumption, such as another initial value.
-//! `has_initial` means that the user gave `--initial`.
+//! Each hint checks the history again under another assumption, such as another initial value.
 mod counter;
 
 use synod_linearizability::{
@@ -104,7 +102,8 @@ fn initial_value_hint(history: &History, violation: &Violation, options: &Option
 fn other_lock(history: &History, violation: &Violation, options: &Options) -> Option<String> {
     let of_type = |data_type| HistoryBuilder::default().data_type(data_type);
     let explains = |data_type| explains_blamed(history, violation, of_type(data_type), options);
-    let holds = |data_type| is_linearizable(history.operations(), of_type(data_type), options) == Some(true);
+    let is_linearizable_as =
+        |data_type| is_linearizable(history.operations(), of_type(data_type), options) == Some(true);
     // A refused release is the only response that a lock with owners allows and a plain lock does not. So if
     // the search is undecided, any refused release counts as evidence of owners.
     let is_refused = |operation: Operation| {
@@ -115,7 +114,7 @@ fn other_lock(history: &History, violation: &Violation, options: &Options) -> Op
     // If a fenced lock explains the blamed response, a reentrant one is suggested only if it alone explains
     // the whole history.
     let is_reentrant = match is_fenced {
-        true => !holds(DataType::FencedLock) && holds(DataType::ReentrantLock),
+        true => !is_linearizable_as(DataType::FencedLock) && is_linearizable_as(DataType::ReentrantLock),
         false => explains(DataType::ReentrantLock) == Some(true),
     };
     if is_reentrant {

@@ -4,9 +4,7 @@
 //! correct history, because it separates reads from their writes. So [`Suspicion`] says of each column
 //! whether a change is a reason to refuse the file.
 //!
-//! A column that looks like a mere label, such as a node's name, causes at most a note. `parts` has one
-//! number for each operation, which is equal where the tested columns are equal. `Exit` serves as the
-//! verdict.
+//! A column that looks like a mere label, such as a node's name, causes at most a note.
 use synod_linearizability::{Columns, KeyColumns, Options, Suspicion, outcomes};
 
 use super::refusal::Refusal;

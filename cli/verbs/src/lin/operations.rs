@@ -1,8 +1,7 @@
 //! Checks histories of single operations for linearizability and weaker models.
 //!
 //! Before a verdict is given, two ambiguities are ruled out: status words whose meaning is unknown
-//! (`refuse_unfamiliar_words`), and ignored columns that may be part of the key (`KeySplits`). A `Refusal`
-//! says why a file was not checked, and `violation.stuck` is the operation that the search could not place.
+//! (`refuse_unfamiliar_words`), and ignored columns that may be part of the key (`KeySplits`).
 use std::{fs, path::Path};
 
 use serde_json::{Value, json};

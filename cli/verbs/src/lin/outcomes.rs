@@ -5,8 +5,7 @@
 //! whatever the words mean, and a pass stands only if every combination of their other meanings passes too.
 //!
 //! A word is the status or error text of an operation, such as `ok` or `timeout`. The parser treats an
-//! unfamiliar one as an unknown outcome, unless a `Definition` (`--outcome WORD=MEANING`) covers it. The
-//! `Tally` has a `Count` for each word.
+//! unfamiliar one as an unknown outcome, unless a `Definition` (`--outcome WORD=MEANING`) covers it.
 use serde_json::{Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::outcomes::{Count, Definition, Ending, Meaning, Tally};

@@ -1,7 +1,4 @@
 //! Checks histories of transactions: which isolation levels hold, and which anomalies rule out the others.
-//!
-//! `Verdict::Holds` is a proof. `NoAnomalyFound` is weaker, because the order of some writes is unknown.
-//! `KeySplits` checks whether an ignored field would change the verdict as a part of the key.
 use std::fmt::Write as _;
 
 use serde_json::{Map, Value, json};

@@ -1,7 +1,6 @@
 //! `synod admin`: the subcommands, and the status of a real cluster.
 //!
-//! A status has a `view`, the algorithm's own JSON description of the node. `Exit::Holds` is success here,
-//! and `Exit::Violated` (code 1) means that a member is down or the cluster is unavailable.
+//! The exit code is 1 if a member is down or the cluster is unavailable.
 use anstream::{eprintln, println};
 use anyhow::anyhow;
 use clap::{Args, Subcommand};

@@ -192,13 +192,12 @@ pub(crate) struct CallArgs {
 
 pub(super) fn call(CallArgs { request, at, connection }: &CallArgs) -> Result<Exit, Failure> {
     let config = connection.config.read()?;
-    // `typed` translates a short form such as `x=1` to the algorithm's JSON. If it cannot, it returns
-    // examples of valid requests. For a user's state machine, `typed` wraps the command in the algorithm's
-    // request.
+    // A short form such as `x=1` becomes the algorithm's JSON, and so does a command of a user's state
+    // machine.
     let asked = || super::recovery::ask_for_algorithm(&config, Duration::ZERO).ok();
     let algorithm = config.algorithm.clone().or_else(|| algorithms::has_own_listings().then(asked).flatten());
-    let typed = algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
-    let json = match typed {
+    let parsed = algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
+    let json = match parsed {
         Some(Ok(json)) => json,
         Some(Err(examples)) if serde_json::from_str::<Json>(request).is_err() => {
             return Err(Failure::usage(anyhow!(

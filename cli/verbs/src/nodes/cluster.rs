@@ -1,7 +1,7 @@
 //! `synod cluster`: real nodes on this machine, and a live table of them.
 //!
-//! `Local` supervises the child processes, and `Links` the optional proxies between them. The settings in
-//! `LAYOUT`, and those that the algorithm declares fixed, cannot change once the folder has data.
+//! The settings in `LAYOUT`, and those that the algorithm declares fixed, cannot change once the folder has
+//! data.
 use std::{
     io::{ErrorKind, IsTerminal, Write, stdout},
     net::TcpListener,

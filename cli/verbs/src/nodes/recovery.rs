@@ -1,8 +1,4 @@
 //! `synod admin backup` and `synod admin restore`.
-//!
-//! A `Source` is a backup file or a stopped node's data folder. `Restorable` has an algorithm's hooks for
-//! both commands: `read` makes the read request that a backup uses, and `salvage` rebuilds the key-value
-//! store from the source's records.
 use std::{
     path::{Path, PathBuf},
     time::Duration,

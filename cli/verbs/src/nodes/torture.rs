@@ -1,8 +1,4 @@
 //! `synod torture`: injects faults into real processes, and checks the clients' history.
-//!
-//! The promise is the algorithm's guarantee to clients, such as linearizability; `Judged::Kept` means that a
-//! check passed. The report's `witness` is the result of writing unique keys and reading them back. A twin is
-//! a second process with the identity of a node, which makes that node Byzantine.
 use std::{
     collections::BTreeSet,
     fs::{self, File},
@@ -180,7 +176,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
         )));
     }
     let mut ports = args.ports.clone();
-    // `own` has the launch command and the proxies. It is `None` with `--config`, whose cluster runs already.
+    // With `--config`, the cluster runs already, so this process launches nothing.
     let (config, own, twin) = prepare(args, &out, &mut ports)?;
     let mut process =
         twin.as_ref().zip(own.as_ref()).map(|(twin, own)| twin.start(&own.0, &out)).transpose()?;
@@ -343,8 +339,6 @@ fn prepare(args: &TortureArgs, out: &Path, ports: &mut Option<Range<u16>>) -> Re
 type Verdict = (&'static str, Judged);
 
 fn verdicts(report: &Report, nodes: usize, promise: Verdict) -> Vec<Verdict> {
-    // `missing` has a message for each node that exited unexpectedly, did not recover, or kept running after
-    // an operator's mistake.
     let back = match report.missing.is_empty() {
         true => Judged::Kept(format!("all {nodes} are back, and none exited unexpectedly")),
         false => Judged::Broken(report.missing.join("; ")),

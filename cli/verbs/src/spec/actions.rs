@@ -172,7 +172,7 @@ mod tests {
     /// and a liveness property.
     #[test]
     #[ignore = "slow"]
-    fn each_step_of_a_story_has_its_action() {
+    fn each_step_of_a_counterexample_has_its_action() {
         let specs = SpecDir::unpack().expect("a folder for it");
         for (cfg, last) in [
             ("atomic-commit/MCTwoPhase.wit_blocking", "RMPrepare r3"),

@@ -1,8 +1,4 @@
 //! Checks the models in parallel, one per core, and compares the results with the expected ones.
-//!
-//! A `Model` is a TLA+ module with a cfg and an expected result, in which `breaks` names the property that it
-//! must violate. Its `when` classifies how slow it is. A violation's `story` is its counterexample, a list of
-//! `TraceState`s: each has an action's name and the variables after it.
 use std::{
     ops::ControlFlow,
     path::Path,
@@ -77,7 +73,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
                     took.as_secs_f32()
                 );
                 if let Verdict::Violated(violation) = &outcome.verdict
-                    && (args.story || checked.exit() != Exit::Holds)
+                    && (args.counterexample || checked.exit() != Exit::Holds)
                 {
                     let labels = actions::of_algorithm(&specs, checked.model, report);
                     let labels: Vec<_> = labels.into_iter().map(Label::abridged).collect();

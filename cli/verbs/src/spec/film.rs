@@ -3,10 +3,6 @@
 //! A variable that is a function of nodes, such as `role` of `Server`, is split among their lanes. The acting
 //! node is inferred: it is an argument of the action whose variables changed, or that a new message names as
 //! its sender.
-//!
-//! A violation's `story` is its counterexample, a list of `TraceState`s: each has an action's name and the
-//! variables after it. Each becomes an `Act`, one step of the timeline (`Film`). `held_to` lists the
-//! properties that were checked.
 use std::fs;
 
 use anstream::eprintln;

@@ -1,7 +1,4 @@
 //! `synod spec My.tla`: checks a module of the user's, which has no expected result.
-//!
-//! A violation's `story` is its counterexample. `Partial` has the verdicts that are known after a search has
-//! hit a limit. A report's `refusal` is why the built-in engine left the model to TLC.
 use std::{path::Path, time::Instant};
 
 use anstream::{eprintln, print, println};

@@ -32,7 +32,7 @@ pub(super) fn write(args: &SpecArgs, file: Option<&Path>, folder: &Path) -> Resu
         Err(TestError::Spec(error)) => return Ok(without_verdict(args, &error, &Partial::default())),
         Err(other) => return Err(Failure::usage(anyhow!("{other}"))),
     };
-    let exit = if args.story { Exit::Violated } else { Exit::Holds };
+    let exit = if args.counterexample { Exit::Violated } else { Exit::Holds };
     if args.json {
         let document = json!({
             "exit": exit as u8,
@@ -48,7 +48,7 @@ pub(super) fn write(args: &SpecArgs, file: Option<&Path>, folder: &Path) -> Resu
             "sampled_by": coverage.sampled_by,
         });
         println!("{document:#}");
-    } else if args.story {
+    } else if args.counterexample {
         println!("wrote {}: the counterexample", folder.display());
     } else {
         println!("wrote {}: {coverage}", folder.display());
@@ -68,7 +68,7 @@ fn paths(args: &SpecArgs, file: &Path, folder: &Path) -> Result<Coverage, TestEr
     if let Some(cfg) = cfg {
         test = test.cfg(cfg);
     }
-    if args.story {
+    if args.counterexample {
         test = test.replay(&Module::find(file, cfg)?.check_with(&options)?);
     }
     test.memory(options.memory).progress(PROGRESS_AFTER, print_progress).write_traces(folder)

@@ -17,9 +17,9 @@ pub(crate) async fn in_time<T>(future: impl Future<Output = T>) -> T {
 }
 
 #[track_caller]
-pub(crate) fn eventually(mut holds: impl FnMut() -> bool) {
+pub(crate) fn eventually(mut condition: impl FnMut() -> bool) {
     let began = Instant::now();
-    while !holds() {
+    while !condition() {
         assert!(began.elapsed() < PATIENCE, "the condition never holds");
         synod_tests_child::pause_between_polls();
     }

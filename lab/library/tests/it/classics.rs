@@ -1,8 +1,5 @@
 //! Tests the harness for existing libraries: it finds the classic bugs of Raft, with the faults, sizes and
 //! invariants that a test chooses.
-//!
-//! `cluster(name)` is a small Raft with the planted bug of that name. `assert_seeds_pass` and `sweep_seeds`
-//! take a number of seeds, and `failure_report` expects one of 100 to fail.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -80,8 +77,8 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
 #[test]
 #[ignore = "slow"]
 fn the_named_voters_confirm_a_read() {
-    // `voters` names the nodes whose majority must confirm each read. The correct Raft fails with a single
-    // voter, because the majority that it really asks need not include that node.
+    // The correct Raft fails with a single voter, because the majority that it really asks need not include
+    // that node.
     let single_voter = |raft: &Raft| vec![1 + raft.term % 3];
     assert_violates(cluster("none").voters(single_voter), "Confirmed Reads");
     assert_snapshot!(headline(&failure_report(cluster("none").voters(|_: &Raft| Vec::new()))), @"✗ seed 0: Confirmed Reads violated: n5 answered read 3 of c2, and its quorum, which has no members, had not confirmed it");

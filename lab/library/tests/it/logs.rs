@@ -2,9 +2,6 @@
 //!
 //! The library under test is a toy that runs one instance of Paxos for each index. It must pass without a
 //! bug, and each planted bug must violate the property that is meant to catch it.
-//!
-//! Synod owns the state machine, which the library reaches through `Io`: `apply` executes an entry, and
-//! `applied` is the last such index.
 use std::collections::{BTreeMap, BTreeSet};
 
 use insta::assert_snapshot;

@@ -1,10 +1,7 @@
 //! A hosted library that misbehaves, or a mistake in its adapter to the simulator, fails the test with a
 //! message that says which.
 //!
-//! `counter_cluster(hook)` has correct replicated counters that call `hook(replica, input, io)` after each
-//! input; the hook plants the mistake. `Input::Edit` is a local update of the counter, and `io.send` takes a
-//! node, a message kind and bytes. `failure_report` sweeps until a seed fails, and `headline` is the report's
-//! line that names the failure.
+//! Each test plants its mistake in a hook that correct replicated counters call after each input.
 use std::{
     sync::atomic::{AtomicU64, Ordering::Relaxed},
     thread,

@@ -1,11 +1,5 @@
 //! Tests the checks for hosted replicated data types (`DataType`), and the inputs that every hosted library
 //! gets, on a counter.
-//!
-//! Each seed picks one value of each `setting`. A chore is a named periodic action, which the setting of the
-//! same name turns on. A tick is 75 ms by default.
-//!
-//! `assert_seeds_pass(cluster, n)` sweeps n seeds, and `failure_report` requires that some seed fails. A
-//! library sends through its `Io`.
 use std::{
     sync::{
         Arc,
@@ -44,13 +38,13 @@ pub(crate) enum Input<'a> {
     Chore(&'a str),
 }
 
+/// Returns correct replicated counters that call the hook after each input.
 pub(crate) fn counter_cluster(
     hook: impl Fn(&mut Counter, Input<'_>, &mut Io) + Send + Sync + 'static,
 ) -> Cluster {
     let hook: Arc<Hook> = Arc::new(hook);
     let boot =
         move |boot: &Boot| Counter { count: 0, peers: boot.peers(), hook_state: [0; 16], hook: hook.clone() };
-    // The label is the text of a message in a diagram.
     Cluster::data_type("counter", boot).label(|bytes| decode_u64(bytes).to_string())
 }
 

@@ -141,7 +141,7 @@ fn calls(steps: &StepCache, history: &[Operation]) -> Vec<Call> {
         let earlier = earlier.map(|index| &calls[index]).filter(|call| call.outcome != Outcome::Unknown);
         calls.push(Call {
             process: earlier.map_or(index as u64, |call| call.process),
-            // `last_read_of` is the node of a last read. The history does not keep the nodes of other calls.
+            // The history keeps the node only for a last read.
             node: operation.last_read_of.unwrap_or(0),
             node_name: operation.last_read_of.map_or("a node", |node| &steps.names[node]).into(),
             request: steps.value(operation.request),

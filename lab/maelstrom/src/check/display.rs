@@ -59,7 +59,6 @@ pub(super) fn describe_actions(
         Action::Fire { node: id, timer } => {
             format!("The timer `{}` of {} expires.", cache.text(*timer), node_name(*id))
         }
-        // `lose` counts the unsynced records that the crash loses.
         Action::Crash { node: id, lose: 0, .. } => format!("{} crashes.", node_name(*id)),
         Action::Crash { node: id, .. } => {
             format!(

@@ -30,7 +30,6 @@ pub(super) fn judge(
 ) -> Result<(), Violation> {
     let SearchContext { steps, clients, .. } = check;
     let mut explanation = String::new();
-    // `last_read` is the workload's request that reads a node's final state, if it has one.
     if let Some(read) = clients.last_read.as_ref().filter(|_| !nodes.is_empty()) {
         let mut recovery = Recovery {
             steps,
@@ -79,8 +78,7 @@ pub(super) fn judge(
             return Err(Violation::new(NO_LAST_READ, explanation));
         }
     }
-    // The workload's checker judges the history. Its first finding names the violated property, and `story`
-    // is the violation's message.
+    // The first finding of the workload's checker names the violated property.
     clients
         .judge(steps, &history)
         .map_err(|finding| Violation { property: finding.into(), story: explanation })

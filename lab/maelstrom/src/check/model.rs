@@ -4,9 +4,6 @@
 //! effects. `StepCache` calls it, remembers the results, and interns states, messages and records as
 //! `TextId`s. A `Node` is plain data and cannot hold a process, so the search runs on one thread, and finds
 //! the cache in [`SEARCH_CONTEXT`].
-//!
-//! A state with no message in flight is *quiet*. If the workload ends with a read at every node (the *last
-//! read*), the nodes of a quiet state get time to converge without faults, and must then answer that read.
 use std::{cell::RefCell, collections::HashMap, rc::Rc, time::Duration};
 
 use serde::{Deserialize, Serialize};

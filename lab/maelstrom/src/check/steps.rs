@@ -3,9 +3,7 @@
 //! One process serves all nodes, and takes each step once. Every JSON text gets a number, so a state of the
 //! cluster is a few words.
 //!
-//! A stepped program is an external process that handles one input at a time, and ends each step with a
-//! `done` message. Records are its writes to disk. A second process repeats the steps to check that they are
-//! deterministic.
+//! A second process repeats the steps to check that they are deterministic.
 use std::{collections::HashMap, rc::Rc};
 
 use serde_json::{Value, json};

@@ -1,7 +1,5 @@
 //! `synod maelstrom check`: the options and the report of the command that model-checks a Maelstrom node
 //! program.
-//!
-//! `Verdict` is the result of the whole check, and `verdicts::Verdict` that of one property.
 use std::{
     io::{IsTerminal, Write, stderr},
     path::PathBuf,
@@ -87,7 +85,6 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     let CheckArgs { requests, timers, losses, duplicates, crashes, .. } = args;
     let budget = Budget { requests, timers, drops: losses, duplicates, crashes, retries: 0 };
     let folder = args.out.unwrap_or_else(|| format!("synod-out/maelstrom-{workload}-check").into());
-    // `prepare` removes an earlier run's files, and creates the folder for logs.
     let log = files::prepare(&folder).map_err(|error| Error::Environment(error.to_string()))?.join("all.log");
 
     let shows_progress = stderr().is_terminal();

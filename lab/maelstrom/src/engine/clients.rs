@@ -1,11 +1,8 @@
 //! The simulated clients of a Maelstrom test. Each has one request at a time, and never sends it again.
 //!
 //! With n nodes, client i < n only sends `init` and the workload's setup to node i, so its index is also that
-//! of its node. The other clients make the requests of the plan, the test's schedule of requests and faults,
-//! and then the final reads. As in Jepsen, a client takes a new `process` number after a call with an unknown
-//! outcome.
-//!
-//! A `Broken` error ends the test, because a node has exited or violated the protocol.
+//! of its node. The other clients make the requests of the plan, and then the final reads. As in Jepsen, a
+//! client takes a new `process` number after a call with an unknown outcome.
 use std::{borrow::Cow, collections::BTreeSet, time::Duration};
 
 use serde_json::{Value, json};
@@ -261,8 +258,7 @@ impl Engine<'_> {
                 }
             }
         }
-        // `held_senders` says whose messages must wait while a node starts. If this reply ends its `init`,
-        // they can now be delivered.
+        // If this reply ends a node's `init`, the messages that waited for it can now be delivered.
         if self.processes.get(index).is_some_and(|process| process.held_senders != Senders::None) {
             self.release_held_messages(index)?;
         }
@@ -283,8 +279,6 @@ impl Engine<'_> {
                 self.run.calls[call].ended = self.next_timestamp();
                 self.trace_gave_up(index);
             }
-            // `pauses` counts the faults that keep the node paused, and `held` has the messages that wait for
-            // it.
             Some(Pending::Setup(kind, until)) if *until <= self.now && self.processes[index].pauses == 0 => {
                 let held = if self.processes[index].held.is_empty() {
                     ""

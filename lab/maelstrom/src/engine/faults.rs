@@ -1,8 +1,6 @@
 //! Starts, kills and pauses the node programs of a Maelstrom test, as its faults begin and end.
 //!
 //! Faults may overlap, so each node counts its kills and pauses, and resumes only when the last one ends.
-//! `self.host` controls the programs themselves. The error `Broken` means that a program cannot be tested any
-//! further, for example because it has exited.
 use std::{mem, time::Duration};
 
 use synod_lab_programs::Launch;
@@ -44,7 +42,6 @@ impl<'a> Engine<'a> {
 
     pub(super) fn begin_fault(&mut self, fault: &'a Fault) {
         let names = &self.test.nodes;
-        // `injected` converts the fault to the form that traces store.
         self.announce(FaultEvent::Began(fault.injected(names.len())), fault.describe(names));
         // The network reads this list to apply the faults of links, such as partitions, so those need no case
         // below.

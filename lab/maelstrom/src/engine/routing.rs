@@ -5,9 +5,6 @@
 //! program. `on_output` parses the lines that the program prints, `send` records them in the trace, and
 //! `post` schedules their arrival. A program that exits, floods the network or prints an invalid line causes
 //! the error `Broken`.
-//!
-//! `ReservedFields` parses the fields of a body that Maelstrom's protocol defines, such as `type` (as `kind`)
-//! and `in_reply_to`.
 use std::{
     hash::Hasher,
     io::{Write, stderr},
@@ -168,7 +165,6 @@ impl Engine<'_> {
             }
             process.records.push(record);
         }
-        // `wake` is the time at which the program next wants to run, by its own clock.
         if process.wake != output.wake {
             process.wake = output.wake;
             self.schedule_wake(node);
@@ -382,8 +378,7 @@ impl Engine<'_> {
             Endpoint::Server(server) => server,
             Endpoint::Client(client) => self.test.nodes.len() + Services::NAMES.len() + client,
         };
-        // The arrival time includes the sender's jitter, which keeps its messages in order. `delay` adds the
-        // network's latency.
+        // The arrival time includes the sender's jitter, which keeps its messages in order.
         let arrival = self.timing.arrival(self.test.seed, sender, self.now, &mut self.last_departure[sender]);
         self.schedule(arrival + delay, Event::Arrives(Box::new(packet)));
     }

@@ -1,8 +1,7 @@
 //! A run in which a script decides which messages arrive and whose timers fire. The grader of the
 //! any-language course labs uses it.
 //!
-//! A normal run follows a plan of timed requests and faults instead. A node breaks the run if it exits or
-//! violates the protocol.
+//! A normal run follows a plan of timed requests and faults instead.
 use std::{fs, io, path::Path, sync::Arc, time::Duration};
 
 use serde_json::Value;

@@ -1,10 +1,6 @@
 //! `g-counter` and `pn-counter`: each final read is the sum of the acknowledged deltas and of some that have
 //! an unknown outcome. Other reads may be stale, so they only have to lie within the sums that the adds so
 //! far can give.
-//!
-//! Final reads come after all faults are healed. `violate` and `malformed` fail the test; `warn` and
-//! `warn_of_schema` do not, unless the test is strict. A reason in `findings.unknown` makes the test
-//! inconclusive.
 use std::time::Duration;
 
 use serde_json::json;
@@ -43,8 +39,8 @@ impl Workload for Counter {
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        // `lowest` is the smallest possible final sum. `unknown_adds[size]` counts the adds with an unknown
-        // outcome that may raise it by `size`.
+        // Find the smallest possible final sum, and count the adds with an unknown outcome by how much they
+        // may raise it.
         let mut lowest = 0;
         let mut unknown_adds = Vec::new();
         // From each of these times on, the adds that have begun can give a sum from the first number to the

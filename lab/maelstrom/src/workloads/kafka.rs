@@ -32,7 +32,6 @@ impl Workload for Kafka {
 
     fn requests(&self, _: &Test) -> Requests {
         let Kafka(options) = self;
-        // `Keys` keeps a fixed number of logs in use, and replaces each by a new one after its last send.
         let mut keys = Keys::new(options.key_count.unwrap_or(10), options.max_writes_per_key);
         Box::new(move |random| {
             // Of eight requests, four are sends, three are polls, and one assigns other logs.

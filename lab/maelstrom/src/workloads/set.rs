@@ -1,7 +1,4 @@
 //! `broadcast` and `g-set`: every value that was acknowledged or read is in every final read.
-//!
-//! Final reads come after all faults are healed. Calls are named by their index. `violate` fails the test,
-//! `warn` reports an error that Maelstrom would let pass, and `unknown` says why there is no verdict.
 use std::{collections::HashMap, time::Duration};
 
 use serde_json::{Value, json};

@@ -1,8 +1,7 @@
 //! The Maelstrom workloads `txn-list-append` and `txn-rw-register`: draws random transactions, and checks
 //! their history against the given consistency models.
 //!
-//! The checker knows only lists, so a register's write becomes an append, and its value a list of one. A
-//! reason in `findings.unknown` means that the test cannot be declared valid.
+//! The checker knows only lists, so a register's write becomes an append, and its value a list of one.
 use serde_json::{Value, json};
 use synod_linearizability::transactions::{
     Anomaly, Operation, Transaction, TransactionHistory, Verdict, check_within,

@@ -1,9 +1,4 @@
 //! Tests of the model checker for Maelstrom nodes, on stepped programs that are functions in this file.
-//!
-//! A stepped program maps a state and one input to a new state, messages, timers and durable records. The
-//! budget limits the requests, timers and faults on one path. A result's `path` is the counterexample, and
-//! its `ending` has the recovery and final reads after it. The verdict `Invalid` means a violated property,
-//! `Broken` a program that exits or breaks the protocol, and `Unknown` no conclusion.
 use std::cell::Cell;
 
 use insta::assert_snapshot;
@@ -55,7 +50,6 @@ impl NodeStep {
 /// Model-checks `program` in place of a child process. The checker passes the node's state in the input's
 /// field `synod`, and takes the next state from the step's `done`.
 fn check_with_bounds(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut NodeStep)) -> Checked {
-    // An `Exchange` stands for a running process: a function from one input to the step's outputs.
     let start_process = |_is_search_process| {
         let steps = Cell::new(0);
         Ok(Box::new(move |message: &str, synod_fields: &str| {

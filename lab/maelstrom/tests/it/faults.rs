@@ -1,13 +1,7 @@
 //! Tests of the Maelstrom runner's event loop under faults, late replies and floods.
 //!
-//! A node is a closure, and a timer reaches it as a `tick`. `new_test(workload, n)` has n nodes and 2n
-//! clients, and client i talks to node i modulo n. `request_at` and `fault_between` take milliseconds, and
-//! build the items of a plan, whose own times are microseconds. With one node, the first client is named
-//! `c2`, because `c1` sends `init`.
-//!
-//! The nodes run `echo`, which returns each request's payload, or `forward_broadcast`, which forwards each
-//! new value once to its neighbours. Faults name nodes by their index from 0. `wake_in` sets a node's timer
-//! in milliseconds, and a client times out after 5 s.
+//! A test of n nodes has 2n clients, and client i talks to node i modulo n. With one node, the first client
+//! is named `c2`, because `c1` sends `init`. A client times out after 5 s.
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use insta::assert_snapshot;
@@ -54,7 +48,6 @@ fn delivered_pings(nodes: usize, during: Fault) -> String {
 
 #[test]
 fn faults_stop_the_messages_that_they_name() {
-    // `Cut` isolates n0 in both directions, and `OneWay` drops only what n0 sends.
     assert_eq!(delivered_pings(3, Fault::Cut(vec![0])), "12 21");
     assert_eq!(delivered_pings(3, Fault::OneWay(vec![0])), "10 12 20 21");
     // The nodes form a ring in this order, and each reaches only its two neighbours.

@@ -1,8 +1,6 @@
 //! With `waits_for_init`, the Maelstrom runner holds back the messages to a node until it has sent `init_ok`.
 //!
-//! The nodes are Rust stand-ins for external programs, and run in virtual time. `new_test(workload, n)` has n
-//! of them. With `Timing::Fixed` they start together, and with `Timing::Seeded` at random times. A `Plan`
-//! lists the requests and faults of a run, and `Run::broken` describes a node that failed.
+//! The nodes are Rust stand-ins for external programs, and run in virtual time.
 use std::time::Duration;
 
 use serde_json::{Value, json};

@@ -1,13 +1,7 @@
 //! Tests the checker of Maelstrom's `kafka` workload: a correct log is valid, and each kind of anomaly is
 //! found.
 //!
-//! `new_test(workload, nodes)` makes requests for 4 s, and the final polls follow 10 s later. A node is a
-//! closure, and `node.increment(name)` counts in its state. Offsets are 5, 15, 25, …, and a log gets the
-//! messages 1 to 16.
-//!
-//! `node.body` is the current request, and `node.kind()` its type. `list_mut` borrows a JSON value as an
-//! array. `assert_invalid` and `assert_warning` take the name of the expected finding, and `unknown_reasons`
-//! returns why a run has no verdict.
+//! Offsets are 5, 15, 25, …, and a log gets the messages 1 to 16.
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{CheckedRun, Timing, workloads::Name};

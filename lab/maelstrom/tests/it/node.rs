@@ -1,7 +1,4 @@
 //! Helpers that run a Maelstrom test on in-process nodes, and assert on its verdict.
-//!
-//! A node is a handler closure over a `Node`. A `Test` has the options, a `Plan` the timed requests and
-//! faults, and a `CheckedRun` the history with its verdict. Warnings are called `doubts` there.
 use std::{
     fs,
     path::{Path, PathBuf},

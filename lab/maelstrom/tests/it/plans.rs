@@ -1,14 +1,4 @@
 //! Tests of the Maelstrom runner's plans: shrinking, the files of a run, and plans that a user has edited.
-//!
-//! A plan is the list of a test's requests and faults, with times in microseconds;
-//! `request_at(ms, client, body)` builds an item. `new_test(workload, n)` has n nodes and 2n clients. A node
-//! is a function, such as `generate_ids`, which counts in memory.
-//!
-//! `run_and_shrink` reports the `first` run of a plan, whether a second run `repeated` its failure, and the
-//! `shrunk` run. `unknown_reasons` returns why a run was judged neither valid nor invalid.
-//!
-//! `Plan::draw` generates a random plan with `rate` requests a second. `run_and_shrink` takes an optional
-//! folder for the run's files.
 use std::{cell::Cell, fs, time::Duration};
 
 use insta::assert_snapshot;

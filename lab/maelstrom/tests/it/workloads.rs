@@ -1,11 +1,4 @@
 //! For each Maelstrom workload but `kafka`, a correct node is valid and planted bugs are found.
-//!
-//! A node is a closure that handles one message, and `node.increment(name)` counts in its state.
-//! `new_test(workload, nodes)` makes requests for 4 s, and any final reads 10 s later.
-//! `request_at(ms, client, body)` builds an item of a fixed plan. Of the error codes, only `TIMEOUT`, `CRASH`
-//! and `USER_DEFINED` leave open whether a request took effect.
-//! `node.send` takes a JSON body, and `node.print` takes the body as raw text. `MS` is a millisecond in a
-//! plan's unit of time.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -104,7 +97,6 @@ fn errors_count_against_availability() {
             7 => node.reply_error(code),
             id => node.reply(json!({"id": id})),
         };
-        // The availability is the share of requests that must be served.
         test.availability = Some(0.9);
         assert_valid(&run_random_plan(&test, refuses_once));
         test.availability = Some(1.0);

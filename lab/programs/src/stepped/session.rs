@@ -90,7 +90,7 @@ impl Session {
             let line = match self.printed.recv_timeout(self.step_timeout.saturating_sub(began.elapsed())) {
                 Ok(Printed::Line(line)) if bytes + line.len() <= MAX_BYTES => line,
                 Ok(Printed::Line(_) | Printed::Flood) => break,
-                // The program has closed stdout, and `ending` finds out why.
+                // The program has closed stdout.
                 Ok(Printed::End) | Err(RecvTimeoutError::Disconnected) => return Err(self.process.ending()),
                 Err(RecvTimeoutError::Timeout) => return Err(Stopped::Spins(self.step_timeout)),
             };

@@ -138,7 +138,7 @@ pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
         pin: None,
         exit_reason: None,
     };
-    // `prepare` replaces the process's clock and initial random bytes with virtual ones.
+    // The process gets a virtual clock and virtual initial random bytes.
     let memory = exec::prepare(first, &mut traced.random)?;
     traced.add_process(first, memory);
     // The first thread of a process has the id of that process.
@@ -178,8 +178,7 @@ impl Program for TracedProgram {
             Some(_) => Some(now),
             None => self.earliest_deadline().map(|deadline| time::to_test(deadline).max(now)),
         };
-        // `wake` is the time at which the program next needs a step. A traced program has no durable
-        // `records`.
+        // A traced program has no durable records.
         Ok(Output { lines, wake, records: Vec::new() })
     }
 }

@@ -1,9 +1,7 @@
 //! Tests of the stepped driver, which runs a child process one input at a time in virtual time. The programs
 //! are shell scripts.
 //!
-//! A stepped program prints `hello`, and then ends its output for each input with `done`. It sets timers and
-//! writes durable records by messages to `synod`. `wake` is the time of its next timer. `init` arrives at 5
-//! ms, and a timer takes at least 1 ms.
+//! `init` arrives at 5 ms, and a timer takes at least 1 ms.
 use std::time::Duration;
 
 use insta::assert_snapshot;

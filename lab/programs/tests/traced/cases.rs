@@ -1,10 +1,7 @@
 //! Tests of the ptrace driver, which runs unchanged programs in virtual time. Only the timeout for a program
 //! that hangs is in real time.
 //!
-//! `script(text)` launches a shell, and `role(name)` a small program of `roles.rs`, as `"$ME" --play NAME`
-//! does in a script. `run.advance_to(ms)` advances the clock, which starts at 1,700,000,000 s. `run_to_end`
-//! returns each printed line as `MILLISECOND TEXT`, and then how the program ended. `TWO_PROCESS_SCRIPT` is a
-//! script whose two processes print their real ids and then wait.
+//! The virtual clock starts at 1,700,000,000 s.
 use std::{env, fs, io::ErrorKind, thread, time::Duration};
 
 use insta::assert_snapshot;

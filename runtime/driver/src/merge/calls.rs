@@ -1,13 +1,9 @@
 //! Orders the calls of clients while the recordings of real nodes are merged. In a trace, a client has one
-//! call open, and each call ends once. A step is JSON here: `called` is an attempt, and `returned` a
-//! response.
+//! call open, and each call ends once.
 //!
 //! A node records an attempt when it receives it, and a response when it sends it. A paused node may thus
 //! receive an attempt long after the call was answered, and two nodes may answer one call. The merge moves
 //! such an attempt before the end of its call, and counts a second response as lost.
-//!
-//! A step has the form `{"place": WHERE, "what": {KIND: FIELDS}}`, of which `kind_and_fields` returns the
-//! last two parts.
 use std::collections::HashMap;
 
 use serde_json::{Value as Json, json};

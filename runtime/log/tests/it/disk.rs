@@ -12,6 +12,7 @@ use std::{
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_runtime_log::{File, Folder, segment::SECTOR};
 
+/// A folder in memory, which can fail and lose power.
 #[derive(Clone, Default)]
 pub(crate) struct Disk(Arc<Mutex<State>>);
 

@@ -1,8 +1,5 @@
 //! Tests the write-ahead log's snapshots that are written in several parts: opening the log replays all parts
 //! or none, and reports damage.
-//!
-//! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)`
-//! drops a random part of what was not synced.
 use std::sync::Arc;
 
 use synod_runtime_log::{FORMAT, Folder, Log, LogError, Opened, Owner, Replay, frame};

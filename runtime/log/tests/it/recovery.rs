@@ -1,10 +1,4 @@
 //! A log recovers everything that it has committed, or refuses to open.
-//!
-//! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)`
-//! drops a random part of what was not synced.
-//!
-//! A log has segments `log-N`, which begin with record N, and a file `snapshot-N`, which replaces the first N
-//! records.
 use std::{fs, path::PathBuf, sync::Arc, time::Duration};
 
 use proptest::{prelude::*, test_runner::RngSeed};
@@ -179,13 +173,12 @@ fn a_folder_has_one_owner_and_one_process() {
         let opened = Log::open(folder, &other, SEGMENT_BYTES, &mut Words::default());
         assert!(matches!(opened, Err(LogError::Foreign { .. })), "{other:?}");
     }
-    // `boots` counts how often the log was opened. The refused attempts of the other owners do not count.
+    // The refused attempts of the other owners do not count as boots.
     assert_eq!(open(OsFolder::open(&path).expect("a folder")).expect("it is whole").0.identity.boots, 2);
 }
 
 #[test]
 fn a_forgetful_disk_keeps_only_what_is_synced() {
-    // `Forgetful` buffers a file's writes in memory until they are synced, and delays each sync by `pause`.
     let folder = Forgetful { folder: Disk::default(), pause: Duration::ZERO };
     let mut file = folder.open("file").expect("it is made");
     file.write(0, b"synced")

@@ -4,10 +4,6 @@
 //! over half the call's remaining time. Once the node is full, the `Shedder` repeats a cached refusal, so
 //! that further calls do not reach the event loop. The event loop calls `expire` periodically, which ends old
 //! calls and clears that cache.
-//!
-//! `MAX_CALLS` is 1,024, and `CALL_TIMEOUT` is 10 s. `Calls` counts the calls that it has `refused` for
-//! overload, and those that `expired` because their clients had given up. A `Session` identifies a call
-//! across its tries, and the node assigns one to a call that has none.
 use std::collections::{HashSet, VecDeque};
 
 use super::*;

@@ -64,11 +64,10 @@ impl Greeting {
     pub(super) async fn probe(mut self, endpoint: Endpoint) -> Option<GreetingReply> {
         self.origin.is_probe = true;
         let mut client = PeerClient::new(endpoint.connect().await.ok()?);
-        // `deliver` opens the stream of messages, which a probe leaves empty.
+        // A probe leaves the stream of messages empty.
         let answer = client.deliver(self.request(tokio_stream::empty::<Envelope>())).await;
         let peer = self.hello.to;
-        // The reply is the profile of the peer's data folder, or an error. `check_answer` fails if a newer
-        // disk has replaced that peer.
+        // The check fails if a newer disk has replaced that peer.
         Some((NodeId(peer), answer.and_then(|answer| self.peer_table.check_answer(peer, answer.metadata()))))
     }
 

@@ -6,9 +6,7 @@
 //! replacements, by the random id of each `folder`, and by the [`Lineage`], which has the earliest known
 //! folder of every node. The status `DataLoss` tells a process that its folder is the wrong one.
 //!
-//! In a peer's `Hello`, `from` is the peer and `to` is this node. Its `origin` describes the folder's past:
-//! the data that it began with, the length of its log at this boot (`records`), and a random stamp for each
-//! recent boot. Nodes of Synod's first release send no origin.
+//! Nodes of Synod's first release send no `Origin`, so the past of their folders is unknown.
 use synod_protocol::{DiskId, NodeId};
 use tonic::{Code, Status, metadata::MetadataMap};
 
@@ -72,8 +70,7 @@ impl TableState {
         let Hello { from, to, cluster, disk, .. } = &handshake.hello;
         let Some(DiskProfile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
         // A peer whose original disk is empty, or has never met another node, has lost its folder. Such a
-        // peer is no second cluster. `first_members` lists the nodes that the cluster began with. A node that
-        // began alone had no peer to meet.
+        // peer is no second cluster. A node that began alone had no peer to meet.
         let has_met_peers = !lineage.has_only(*from) || self.first_members.ids.len() == 1;
         let has_cluster = has_met_peers && (*has_records || *disk > ORIGINAL_DISK);
         // Two lineages are foreign if they disagree on more folders than they agree on, so that one wrong
@@ -100,7 +97,6 @@ impl TableState {
         if !admitted.supersedes(disk_id(disk, folder)) {
             return Ok(());
         }
-        // `WAS_REPLACED` is the text " was replaced".
         Err(Status::data_loss(match has_records {
             true => format!(
                 "n{from}{WAS_REPLACED}: n{to} knows that the cluster has admitted disk {} in place of this data folder, which never \
@@ -325,7 +321,6 @@ impl PeerTable {
         let table = self.lock();
         let profile = DiskProfile::read(error.metadata());
         let own_disk = disk_id(table.hello.disk, table.hello.folder);
-        // `your_disk` is the disk that the peer knows to be admitted for this node.
         let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own_disk));
         let is_genuine_peer = match &profile {
             Some(it) => it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),

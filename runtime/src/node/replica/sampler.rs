@@ -116,8 +116,8 @@ impl Sampler {
         let job = move || {
             let digest = digest(&*state)?;
             let is_slow = pause > SLOW_CLONE && digest.bytes > SMALL_BYTES;
-            let least_period = if is_slow { LONG_PERIOD } else { MIN_PERIOD };
-            let period = least_period.max(began.elapsed() * COSTS_PER_PERIOD);
+            let min_period = if is_slow { LONG_PERIOD } else { MIN_PERIOD };
+            let period = min_period.max(began.elapsed() * COSTS_PER_PERIOD);
 
             let program = *program.id.get_or_init(|| program.read_id(type_name));
             Some((Sample { position, program, digest }, period))

@@ -1,8 +1,5 @@
 //! Decides the final status code of a call, and measures the call. A deadline that has passed gives
 //! DEADLINE_EXCEEDED, and a request that is too long gives RESOURCE_EXHAUSTED, as in gRPC's table.
-//!
-//! `Reason::status(message, metadata)` builds an error with the reason's code: `NoAnswer` has the former, and
-//! `RequestTooLong` the latter.
 use std::{sync::Mutex, time::Duration};
 
 use tokio::time::{Instant, timeout_at};
@@ -91,7 +88,6 @@ pub(in crate::node) fn with_standard_code(response: Response<Body>) -> Response<
 
 /// Names the status code that a call of `Kv` or `Admin` with this answer gets, for its span.
 pub(super) fn code_name_of_answer(json: &str) -> &'static str {
-    // `read` parses the algorithm's response, and turns a refusal into the status that the client gets.
     match crate::kv_json::Response::read(json).map_err(|status| status.code()) {
         Ok(_) => "OK",
         Err(Code::ResourceExhausted) => "RESOURCE_EXHAUSTED",

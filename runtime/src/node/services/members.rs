@@ -4,9 +4,6 @@
 //! This module finds out what only the transport can know: which nodes answer, and at which addresses. Raft
 //! gets these facts with the edit. In one step it then applies the edit to its members, and checks that a
 //! majority of the new voters is live.
-//!
-//! `info.config` is the config file as the node read it at its start, and `info.live_config` has the nodes
-//! and addresses that it knows now. `info.node_config` has the algorithm's own settings as JSON.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -157,7 +154,6 @@ impl Services {
         let report = self.report().await?;
         let current = self.info.live_config.get();
         let roles = |voters, learners| Roles { voters: numbers(voters), learners: numbers(learners) };
-        // `report.pending` has the voters and learners that an unfinished change leads to.
         let pending =
             report.pending.iter().flat_map(|(voters, learners)| voters.iter().chain(learners)).copied();
         let nodes = members(&report).chain(pending).filter_map(|id| current.config.member(id));

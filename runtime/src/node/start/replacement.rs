@@ -2,14 +2,10 @@
 //!
 //! A node's first disk has the number 0, and each replacement a higher one, which shuts the earlier ones out.
 //! So a folder is replaced only if the operator declares it lost with `--replaced-disk`, and it is indeed
-//! empty, damaged or refused by a peer. Peers recognise a folder by its `Identity`, which has that `disk`
-//! number, a random `folder` id, and a count of `boots`.
+//! empty, damaged or refused by a peer.
 //!
-//! At startup the node greets its peers. Each replies with a `DiskProfile`, which describes its own disk, and
-//! has the highest disk number that it knows of this node (`your_last_disk`). The profile also says whether
-//! the peer's log lists the peer (`is_member`) and this node (`you_are_member`) as members. A peer refuses a
-//! folder if it knows the node with a different or newer one. The node stores such a `Refusal` in the
-//! folder's metadata file (`Meta`), so that it outlasts a restart.
+//! At startup the node greets its peers. A peer refuses a folder if it knows the node with a different or
+//! newer one. The node stores such a `Refusal` in the folder's `Meta`, so that it outlasts a restart.
 use std::{fs, io, path::Path};
 
 use synod_runtime_log::{Identity, LogError};
@@ -41,8 +37,8 @@ impl Startup<'_> {
     /// Says whether the node enters a cluster of Raft later than its first members. A removed node may have
     /// had its id, so even its first disk is admitted like a replacement.
     pub(super) fn is_newcomer(&self) -> bool {
-        // `members.ids` are the first members. An algorithm either replicates later changes in its log, or
-        // takes them from the config.
+        // An algorithm either replicates changes of the first members in its log, or takes them from the
+        // config.
         self.members.changes_are_in_log() && !self.members.ids.contains(&self.options.id)
     }
 
@@ -110,8 +106,7 @@ impl Startup<'_> {
     /// The greeting does not raise the boot count. Otherwise, enough restarts would make an old copy of a
     /// folder look newer than the one that the peers remember.
     pub(super) fn review_refusal(&self, identity: &Identity, meta: &mut Meta) -> Result<(), Error> {
-        // `meta.refused` is the text of a stored refusal. `meta.refusal` has its details, which an earlier
-        // release does not store.
+        // An earlier release stores only the text of a refusal, without its details.
         let Some(refusal) = meta.refusal.as_ref().filter(|_| meta.refused.is_some()) else { return Ok(()) };
         // These are the disk number and folder id that the peer itself had when it refused.
         let Some((peer_disk, peer_folder)) = refusal.peer_folder else { return Ok(()) };

@@ -1,10 +1,4 @@
 //! The parts of `open-broadcast`.
-//!
-//! Each part is one graded check of the student's program.
-//! `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets up a run, and `trial.play`
-//! executes a plan of requests and faults, checks the history, and then applies the closure's further check.
-//! `with_faults(.., n)` ends the faults n seconds before the requests. `traffic` limits the messages and the
-//! bytes per operation.
 use std::{ops::Range, time::Duration};
 
 use serde_json::json;

@@ -5,8 +5,7 @@
 //! duplicates messages, restarts nodes and makes requests, and only the clients' history decides the verdict.
 //! A wrong guess about the program can therefore hide a bug, but it cannot make a correct program show one.
 //!
-//! A `Held` is a message that the simulated network holds until a move delivers or loses it. A *point* is the
-//! moment before a move, at which an attack may add a fault. This file has the moves for time and messages.
+//! This file has the moves for time and messages.
 mod profile;
 mod elections;
 mod leases;

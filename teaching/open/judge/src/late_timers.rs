@@ -2,9 +2,6 @@
 //!
 //! The usual driver fires all overdue timers before it delivers a message. A voter would then stand for
 //! election itself.
-//!
-//! A *stepped* program is a student's node in a child process, which handles one JSON line at a time in
-//! virtual time. `step` delivers a line, or fires the earliest timer if there is none.
 use std::{
     cell::{Cell, RefCell},
     rc::Rc,

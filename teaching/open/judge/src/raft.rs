@@ -1,12 +1,4 @@
 //! The parts of `open-raft`.
-//!
-//! Each part is one graded check of the student's program.
-//! `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets up a run, and `trial.play`
-//! executes a plan of requests and faults, checks the history, and then applies the closure's further check.
-//! `with_faults(.., n)` ends the faults n seconds before the requests. `served` requires that 90 % of the
-//! selected calls in a range of seconds are served. `traffic` limits the messages and the bytes per
-//! operation. `Store::with(n, 0)` is a key-value workload on n keys, and the free function `play` runs
-//! scripted schedules for classic Raft bugs.
 use std::time::Duration;
 
 use synod_lab_maelstrom::{Fault, Nemesis, Plan};

@@ -4,18 +4,10 @@
 //! if they do not get there, and the student is told so. It then offers them a way to break the rule, whose
 //! result it ignores, because right nodes refuse. Afterwards every node is asked for all keys.
 //!
-//! The paper is Ongaro and Ousterhout (2014), and the nodes A to E are n0 to n4. Nothing arrives unless one
-//! of these moves delivers it:
+//! The paper is Ongaro and Ousterhout (2014), and the nodes A to E are n0 to n4.
 //!
-//! * `elect(node, voters)` runs an election. Its stages are `stand` (returns the vote requests), `ask`
-//!   (delivers them, and returns the replies) and `count` (delivers those). `win` does the last two.
-//! * `propose(node, n)` submits n writes and replicates none. `commit(leader, peers)` replicates one until it
-//!   is acknowledged.
-//! * `connect(leader, peers, backlog)` lets nodes talk, and `connect_without` loses the messages with a value
-//!   meanwhile.
-//! * `relay(from, to)` delivers the pending messages of these links, and `take` removes them for later.
-//!
-//! Error 11 is Maelstrom's `temporarily-unavailable`, which promises that a request had no effect.
+//! Nothing arrives unless a move of the `Cluster` delivers it. Error 11 is Maelstrom's
+//! `temporarily-unavailable`, which promises that a request had no effect.
 use std::time::Duration;
 
 use crate::cluster::{Cluster, Reached, TIMEOUT};

@@ -1,11 +1,4 @@
 //! The parts of `open-shards`. Nine nodes form three groups, and key `k` belongs to shard `k % 12`.
-//!
-//! Each part is one graded check of the student's program.
-//! `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets up a run, and `trial.play`
-//! executes a plan of requests and faults, checks the history, and then applies the closure's further check.
-//! `with_faults(.., n)` ends the faults n seconds before the requests. `served` requires that 90 % of the
-//! selected calls in a range of seconds are served. One request in `moves` moves a shard, or none for 0. The
-//! free function `play` runs scripted schedules for classic Raft bugs.
 use serde_json::json;
 use synod_lab_maelstrom::{Action, Call, Nemesis, Plan, Planned, Test};
 

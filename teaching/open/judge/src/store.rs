@@ -21,6 +21,7 @@ pub(crate) struct Store {
 }
 
 impl Store {
+    /// Returns a workload on `keys` keys. One request in `moves` moves a shard, or none for 0.
     pub(crate) fn with(keys: usize, moves: usize) -> Rc<dyn Workload> {
         Rc::new(Store { lin_kv: Name::LinKv.with(Options::default()), keys, moves })
     }

@@ -1,7 +1,4 @@
 //! Runs a plan for a part, and checks limits on its figures.
-//!
-//! A *part* is one graded check of a student's program, and a `Plan` lists the requests and faults of one
-//! run.
 use std::{
     cell::Cell,
     ffi::OsString,

@@ -1,8 +1,6 @@
 //! A student works in an exported repository: its workflow's commands, and the debugger.
 //!
-//! `solution(code)` is the reference solution of the lab `ping` with this code inserted. Its last check, a
-//! *sweep* of random simulations, gives 25 of 100 points. `variant` is a stored solution with a known bug.
-//! `lab` runs `cargo lab`, and like `run_to_end` it returns the exit code, stdout and stderr.
+//! The lab is `ping`, whose last part, a sweep, gives 25 of 100 points.
 use std::{
     fs,
     io::{Read, Write},

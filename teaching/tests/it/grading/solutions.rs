@@ -220,8 +220,12 @@ fn repeat<N: synod_protocol::Node>(first: usize, out: &mut synod_protocol::Effec
         let name = "answers each acknowledgement with all of Sent";
         let grade = grade(&desk, name, &variant("chain-replication", name));
         for part in ["losses_are_made_up_for", "it_survives_faults"] {
-            let (_, story) = grade.failed().find(|it| it.0 == part).expect(part);
-            assert!(story.text.contains("leads to the next one") && story.steps <= 15, "{}", story.text);
+            let (_, feedback) = grade.failed().find(|it| it.0 == part).expect(part);
+            assert!(
+                feedback.text.contains("leads to the next one") && feedback.steps <= 15,
+                "{}",
+                feedback.text
+            );
         }
     }
 }

@@ -9,9 +9,6 @@
 //!
 //! A winner's announcement, such as PBFT's NEW-VIEW, has no reply. So each receiver writes its own summary
 //! span.
-//!
-//! `OpenSpans` holds a real node's unfinished traces. A `Context` has a span's ids, and a `SpanScope` adds
-//! what its children inherit.
 use super::{
     Context, ElectionNote, Loss, OpenSpans, PendingOutput, Round, Service, SpanScope, TraceKey, TraceKind,
 };
@@ -48,8 +45,7 @@ impl OpenSpans {
         let sampled_calls: Vec<_> =
             roots.filter(|it| it.scope.context.is_sampled).map(|it| (it.scope.clone(), it.start)).collect();
         let is_proposal = round.votes.is_empty();
-        // `root` makes only the ids of the batch's root span. Below, `open_root` builds that span, and
-        // `write_root` queues it for export.
+        // The batch's root span gets only its ids here. It is built and queued below.
         let batch_root = is_proposal.then(|| {
             let trace_id = self.new_trace(TraceKind::Plain).context.trace;
             let is_sampled = !sampled_calls.is_empty();
@@ -70,8 +66,6 @@ impl OpenSpans {
         for (call, call_start) in sampled_calls {
             // The span of a proposal shows how long its call has waited here.
             let began = if is_proposal { call_start } else { epoch + round.began.0 };
-            // `row` writes a child of the given span, with this start and end. Its `Service` is the node
-            // under which viewers show it.
             let round_span =
                 writer.row(call.context, Service::Node, &name, (began, now), |span| span.link(cause));
             for (voter, vote, wait_end) in round.vote_rows(synod_protocol::Time(now - epoch)) {

@@ -1,8 +1,4 @@
 //! Runs to make spans from: a small algorithm, its narrator, and the simulator's configuration for it.
-//!
-//! `ToyNode` is a node that elects a leader and keeps a sum. The narrator, `ToyNarrator`, groups its steps
-//! into traces. `safety` is the length of the run, and `Strikes` says how often a fault is injected and how
-//! long it lasts. `Checker` asserts the general rules for all nodes, the contract of the `Node` trait.
 use std::time::Duration;
 
 use synod_protocol::{Recording, Step, contract::Checker};

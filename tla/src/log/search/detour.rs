@@ -61,9 +61,9 @@ impl Search<'_, '_> {
 
     fn try_after_detour(&mut self, detour: &mut Detour, state: State) -> Result<(), LogError> {
         let log = detour.logs[detour.tried_lines];
-        self.stepper.least_distance = Some(detour.distance.unwrap_or(u64::MAX));
+        self.stepper.min_distance = Some(detour.distance.unwrap_or(u64::MAX));
         self.try_line(log, state.clone())?;
-        detour.distance = self.stepper.least_distance.take();
+        detour.distance = self.stepper.min_distance.take();
 
         if self.strategy.pruning == Pruning::OnBacktracking {
             let (position, changes) = (self.positions[log], self.stepper.queries.changes.take());

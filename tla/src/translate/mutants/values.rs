@@ -7,8 +7,7 @@
 //! ```
 //!
 //! A string or named constant is treated as an enum value, and is replaced by others that the spec uses for
-//! the same variable or field. `add_mutant` takes the tokens that the mutant's name quotes, the tokens to
-//! replace, and the new text. Spans are ranges of token indices.
+//! the same variable or field.
 use std::ops::Range;
 
 use super::{Form, Modules, MutantFinder, Node, UnitKind, definitions};
@@ -47,8 +46,6 @@ impl<'a> AssignedValue<'a> {
             target: name,
             context: node.span.start - 2..node.span.end,
         };
-        // A `Builtin` is a construct of the language, named by its token. A `Call` applies a definable
-        // operator, whose name is `path[0]`.
         let inner: Vec<_> = match &self.node.form {
             Form::Builtin("(" | "{" | "<<" | r"\cup", items) => items.iter().map(same_target).collect(),
             Form::Builtin("IF", parts) => parts[1..].iter().map(branch).collect(),
@@ -80,7 +77,6 @@ impl<'a> AssignedValue<'a> {
 
 /// Returns `role` for `role'`, `role[s]` and `node.role`.
 pub(super) fn name_of(place: &Node) -> &str {
-    // `"apply"` is `f[x]`, and `Text` is a string literal or the name of a field.
     match &place.form {
         Form::Builtin(".", operands) => name_of(&operands[1]),
         Form::Builtin("'" | "apply", operands) => name_of(&operands[0]),
@@ -101,7 +97,6 @@ pub(super) struct EnumValues<'a> {
 
 impl<'a> EnumValues<'a> {
     pub(super) fn of(modules: &'a Modules, module: &str) -> Self {
-        // A unit is one declaration or definition, in a module or in a `LET`.
         let names = modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
             UnitKind::Constant(it) => Some(&*it.name),
             UnitKind::Definition(it) if matches!(it.body.form, Form::Text(_)) => Some(&*it.name),

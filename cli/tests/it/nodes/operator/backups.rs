@@ -1,11 +1,6 @@
 //! `synod admin backup` and `synod admin restore`.
 //!
 //! The last node of a chain is its master, which stores no keys.
-//!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
-//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
-//! and returns its log. `holds(key, value)` asserts a read. `write_edited_config(file, old, new)` copies
-//! `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
 use std::{
     collections::BTreeMap,
     fs,
@@ -145,11 +140,11 @@ fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
     new.start(&[1, 2], "");
     old.start(&[3], "");
     old.says(3, "this is n1 of the raft cluster second");
-    new.holds("colour", "blue");
+    new.assert_value("colour", "blue");
     old.kill(&[3]);
     new.start(&[3], "--replaced-disk 1");
     new.call(&Operation::Transfer { to: 3 });
-    new.holds("colour", "blue");
+    new.assert_value("colour", "blue");
 }
 
 #[test]
@@ -250,5 +245,5 @@ fn single_folders_of_the_first_release_are_restored_and_a_master_is_refused() {
     new.start(&[1, 2], "");
     new.start(&[3], "--replaced-disk 1");
     new.start(&[4], "");
-    new.holds("colour", "blue");
+    new.assert_value("colour", "blue");
 }

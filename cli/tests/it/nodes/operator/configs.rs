@@ -2,11 +2,6 @@
 //!
 //! With `begin_with_all`, a node with an empty folder waits for the other nodes before it takes part. That
 //! prevents added nodes from forming a second cluster.
-//!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
-//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
-//! and returns its log. `ends(id, code)` waits for a node's exit code. `holds(key, value)` asserts a read.
-//! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement.
 use synod_runtime::Operation;
 
 use super::{Nodes, has, until};
@@ -41,7 +36,7 @@ fn added_nodes_start_no_second_cluster_and_spares_grow_the_first() {
     nodes.call(&Operation::Members { voters: vec![1, 2, 3], learners: Vec::new() });
     nodes.put("size", "large");
     nodes.kill(&[1]);
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }
 
 #[test]
@@ -60,7 +55,7 @@ fn a_client_with_the_config_of_another_cluster_is_refused() {
         };
         until(|| format!("{line} is not refused"), is_refused);
     }
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }
 
 #[test]
@@ -86,7 +81,7 @@ fn nodes_that_begin_with_all_wait_for_the_last_one_and_never_again() {
     until(|| "the client does not reach n1".into(), || client.statuses()[0].is_ok());
     nodes.kill(&[1, 2, 3]);
     nodes.start(&[1, 2], "");
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }
 
 #[test]
@@ -109,7 +104,7 @@ fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_do
         let log = nodes.ends(id, 2);
         assert!(log.contains("n1 has `members = [1]`") && !log.contains("listens on"), "{log}");
     }
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }
 
 #[test]

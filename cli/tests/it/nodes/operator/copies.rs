@@ -3,11 +3,6 @@
 //! Such a node has forgotten its votes and entries. Its peers detect that from what they remember of its
 //! folder in their `peers` file. `--replaced-disk N` declares that a node has lost its data and rejoins with
 //! its Nth replacement disk.
-//!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes.
-//! `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log.
-//! `ends(id, code)` waits for a node's exit code. `holds(key, value)` asserts a read.
-//! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement.
 use std::{
     fs,
     net::TcpListener,
@@ -44,7 +39,7 @@ fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
     }
     nodes.kill(&[1]);
     // If n1 had issued a session id twice, the cluster could have dropped one of these puts as a duplicate.
-    ["lost", "restored", "restored-again"].iter().for_each(|key| nodes.holds(key, "y"));
+    ["lost", "restored", "restored-again"].iter().for_each(|key| nodes.assert_value(key, "y"));
 }
 
 #[test]
@@ -72,7 +67,7 @@ fn a_restored_copy_is_refused_also_by_peers_that_have_restarted() {
     nodes.start(&[1], "--replaced-disk 1");
     nodes.start(&[2, 3], "");
     nodes.call(&Operation::Transfer { to: 1 });
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }
 
 #[test]

@@ -1,11 +1,6 @@
 //! Real nodes follow what their algorithm declares: its fixed settings, its readiness and its status.
 //!
 //! A fixed setting must be the same on all nodes and across restarts, and a free one may change.
-//!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
-//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
-//! and returns its log. `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement.
-//! `fails(command, code)` returns stderr.
 use super::{Nodes, has, until};
 use crate::{report, stdout, synod, write_file};
 

@@ -2,10 +2,6 @@
 //!
 //! `--replaced-disk N` declares that a node has lost its data and rejoins with its Nth replacement disk. In a
 //! chain of four nodes, n4 is the master.
-//!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
-//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
-//! and returns its log. `ends(id, code)` waits for a node's exit code. `holds(key, value)` asserts a read.
 use std::{fs, time::Duration};
 
 use insta::assert_snapshot;
@@ -30,7 +26,7 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
         nodes.start(&[id], "--replaced-disk 1");
     }
     nodes.says(2, "is sound, so --replaced-disk leaves it alone");
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
     let disks = |nodes: &Nodes| [1, 2, 3].map(|id| nodes.file(&format!("n{id}/identity"))["disk"].clone());
     assert_eq!(disks(&nodes), [1, 0, 0]);
 
@@ -45,7 +41,7 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
     has(&nodes.is_refused(2, "--replaced-disk n4:1"), "the cluster has no n4");
     nodes.start(&[2], "--replaced-disk n2:1");
     nodes.call(&Operation::Transfer { to: 2 });
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
     assert_eq!(disks(&nodes), [1, 1, 0]);
 }
 
@@ -64,11 +60,11 @@ fn each_server_of_a_chain_survives_a_lost_disk_and_the_master_refuses() {
         nodes.start(&[id], &format!("--replaced-disk {}", disk + 1));
         let has_joined = || {
             nodes.put(&format!("after-{id}"), "x");
-            nodes.holds("colour", "blue");
+            nodes.assert_value("colour", "blue");
             is_chain_complete(&nodes)
         };
         until(|| format!("n{id} does not join"), has_joined);
-        nodes.holds("colour", "blue");
+        nodes.assert_value("colour", "blue");
     }
     nodes.wait_until_admitted(4);
     nodes.lose_folder(4);
@@ -154,7 +150,7 @@ fn a_disk_that_the_master_has_not_accepted_does_not_shut_out_the_only_good_folde
     nodes.wait_until_admitted(1);
     nodes.mount(1);
     nodes.start(&[1], "");
-    nodes.holds("stock", "new");
+    nodes.assert_value("stock", "new");
 }
 
 /// The config lists three nodes, and the cluster began with one.

@@ -1,8 +1,7 @@
 //! Current nodes open the data folders of the first release, whose on-disk format is 1, and those of a later
 //! one.
 //!
-//! `Nodes::of_format_1(algorithm, count, settings)` copies such a cluster from `tests/data-folders`, and
-//! `keys` lists the keys and values that it must have. `holds(key, value)` asserts a read.
+//! The folders are in `tests/data-folders`.
 use serde_json::json;
 use synod_runtime::{Operation, Outcome};
 
@@ -20,7 +19,7 @@ fn a_raft_cluster_of_format_1_has_all_its_keys() {
         assert_eq!(nodes.call(&Operation::Get { key }), Outcome::Value(value.as_str().map(Into::into)));
     }
     nodes.put("key-1", "new");
-    nodes.holds("key-1", "new");
+    nodes.assert_value("key-1", "new");
     assert_eq!(nodes.file("n1/meta")["first_members"], "members = [1,2,3]");
 }
 
@@ -44,7 +43,7 @@ fn a_multi_paxos_cluster_of_format_1_has_all_its_keys() {
 fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk_once_all_are_upgraded() {
     let mut nodes = Nodes::of_format_1("chain", 4, SLOW_FAILURE_DETECTION);
     nodes.start(&[1, 2, 3, 4], "");
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
     let has_stamp = |at: u32, of: u32| {
         at == of || !nodes.file(&format!("n{at}/peers"))[of.to_string()]["stamp"].is_null()
     };
@@ -53,7 +52,7 @@ fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk_once_all_are_upgra
     nodes.lose_folder(3);
     nodes.start(&[3], "--replaced-disk 1");
     until(|| "n3 does not join".to_owned(), || is_chain_complete(&nodes));
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }
 
 /// Release 80bb256 has refused one change in this log, because it names a stranger, and has enacted another.
@@ -70,7 +69,7 @@ fn a_change_that_multi_paxos_has_refused_stays_refused_when_the_stranger_becomes
         nodes.configure(count, &settings(spares));
         nodes.start(running, "");
         nodes.wait_until_ready(running);
-        nodes.holds("key-15", "value 15 ü");
+        nodes.assert_value("key-15", "value 15 ü");
         for status in nodes.client().statuses().into_iter().flatten() {
             assert_eq!(status.voters, [1, 2, 4]);
         }

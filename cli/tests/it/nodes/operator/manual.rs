@@ -1,9 +1,4 @@
 //! An operator follows docs/recovery.md with TLS, and makes the mistakes that the commands guard against.
-//!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
-//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
-//! and returns its log. `holds(key, value)` asserts a read. `write_edited_config(file, old, new)` copies
-//! `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
 use std::fs;
 
 use super::{Nodes, has, until};
@@ -67,7 +62,7 @@ fn the_steps_of_the_manual_work_with_tls() {
     nodes.prints("admin restore monday.backup --id 1");
     nodes.prints("admin restore monday.backup --id 2");
     nodes.start(&[1, 2], "");
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }
 
 #[test]
@@ -85,7 +80,7 @@ fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
     has(&nodes.fails("admin members --timeout 60s remove 7", 2), "n7 is not a member");
     nodes.change_members("add 3 --learner");
     nodes.says(2, "to n1 n2 n3 (learner)");
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
     // Raft does not answer the forced change, because n3 does not catch up.
     let forced = stderr(&synod(&nodes.folder, "admin members --force --timeout 2s 1,3"));
     assert!(forced.contains("may or may not") && !forced.contains("no live majority"), "{forced}");

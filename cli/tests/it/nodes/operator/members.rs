@@ -54,7 +54,7 @@ fn members_that_share_no_file_find_each_other_after_a_restart() {
     nodes.says(1, "lacks the voter n2");
     // The client's file has only n1, which redirects it.
     nodes.succeeds("admin transfer 4");
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
     nodes.succeeds("admin backup grown.backup");
     assert_eq!(nodes.status()["nodes"][2]["address"], nodes.address(4));
 
@@ -63,7 +63,7 @@ fn members_that_share_no_file_find_each_other_after_a_restart() {
     nodes.write_config("cluster.toml", &[2]);
     nodes.start(&[2], "");
     nodes.start(&[4], "--config n4.toml");
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
     nodes.succeeds("admin status");
 
     nodes.write_edited_config("wrong-id.toml", "id = 2", "id = 3");
@@ -94,7 +94,7 @@ fn a_member_that_missed_a_change_votes_for_the_new_node() {
     nodes.change_members("1,3,4");
     nodes.kill(&[1, 2]);
     nodes.start(&[3], "");
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Two processes claim one id, or two clusters one name. `configs.rs` explains the helpers.
+//! Two processes claim one id, or two clusters one name.
 //!
 //! Machine N has the Nth port and the folder `nN`, and at first runs the node N.
 use std::fs;
@@ -61,7 +61,7 @@ fn a_peer_that_never_met_the_replacement_does_not_count_the_old_machine() {
     assert!(!read.status.success(), "n2 and the old n3 serve the store");
     nodes.start(&[1], "");
     has(&nodes.ends(3, 2), "n3 was replaced");
-    nodes.holds("colour", "red");
+    nodes.assert_value("colour", "red");
     for option in ["--replaced-disk", "--replaced-disk 1"] {
         has(&nodes.is_refused(3, option), "n3 was replaced");
     }
@@ -100,7 +100,7 @@ fn a_process_that_is_never_admitted_leaves_no_trace() {
         nodes.kill(&[5, 2]);
         nodes.start(&[2], "");
         nodes.wait_until_admitted(2);
-        nodes.holds("colour", "blue");
+        nodes.assert_value("colour", "blue");
     }
 }
 
@@ -132,7 +132,7 @@ fn a_node_of_another_cluster_with_the_same_name_harms_nobody() {
     until(refusal, || refusal().contains("two clusters that are both named namesake"));
     nodes.change_members(&format!("--force {add} --learner"));
     [1, 2].into_iter().for_each(|id| nodes.says(id, "is unreachable: n"));
-    nodes.holds("colour", "red");
+    nodes.assert_value("colour", "red");
     let status = || stderr(&synod(&nodes.folder, "admin status"));
     until(status, || status().contains("two clusters"));
     assert_eq!(
@@ -199,5 +199,5 @@ fn a_refusal_ends_when_the_peer_has_its_right_folder_back() {
         nodes.spawn(1, "").says("listens on")
     };
     until(|| "n1 stays refused".into(), starts);
-    nodes.holds("colour", "blue");
+    nodes.assert_value("colour", "blue");
 }

@@ -85,7 +85,7 @@ fn boot_in_any_order(mut nodes: Nodes) {
         let value = format!("{order:?}");
         nodes.put("stock", &value);
         nodes.reboot_in_order(order);
-        nodes.holds("stock", &value);
+        nodes.assert_value("stock", &value);
     }
 }
 
@@ -106,7 +106,7 @@ fn missing_volume(mut nodes: Nodes) {
     nodes.mount(2);
     nodes.spawn_apart(&[1, 2], "");
     nodes.wait_until_ready(&nodes.all());
-    nodes.holds("stock", "old");
+    nodes.assert_value("stock", "old");
 }
 
 /// n3 misses 10 MB, which is above each algorithm's threshold for a large state.
@@ -120,7 +120,7 @@ fn large_state(mut nodes: Nodes) {
     nodes.reboot_in_order([4, 1, 2, 3]);
     nodes.kill(&[1]);
     nodes.put("stock", "new");
-    nodes.holds("large-9", &value);
+    nodes.assert_value("large-9", &value);
 }
 
 /// n3 loses its disk, and another takes its place.
@@ -142,7 +142,7 @@ fn change_of_members(mut nodes: Nodes) {
     }
 
     nodes.kill(&[1]);
-    nodes.holds("stock", "new");
+    nodes.assert_value("stock", "new");
     nodes.put("stock", "newer");
 }
 
@@ -182,7 +182,7 @@ fn backup_and_restore(mut nodes: Nodes) {
     nodes.configure_as_documented();
     has(&stdout(&synod(&nodes.folder, &format!("admin restore {sources}"))), "is the newest");
     nodes.boot_all();
-    nodes.holds("stock", "new");
+    nodes.assert_value("stock", "new");
 
     has(&nodes.fails("admin backup nightly --timeout 60s", 2), "is a backup of another cluster");
     for _ in 0..2 {

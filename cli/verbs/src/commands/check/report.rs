@@ -1,9 +1,4 @@
 //! Reports a check, as text for people and as JSON for programs.
-//!
-//! A scope is a named model-checking configuration: a cluster, a start state, and a budget that limits the
-//! crashes, drops, timers and requests of one path. `always` lists the invariants, and `sometimes` the
-//! coverage goals, where `did` means reached. `found` is the path to a violation, and `shown` the path to the
-//! event of `--show`. What a scope omits is left to sweeps, the random simulations.
 use std::{path::PathBuf, time::Duration};
 
 use serde_json::{Value, json};
@@ -191,7 +186,7 @@ impl Report {
     fn describe_violation(&self, subject: &Subject, found: &Found, lines: &mut Vec<String>) {
         let Found { counterexample, depth, can_be_replayed } = found;
         let property = &counterexample.violation.property;
-        let message = &counterexample.violation.story;
+        let message = counterexample.violation.message();
         let actions = count(counterexample.actions().len() as u64, "action");
         lines.push(format!(
             "{BAD}✗ {}{BAD:#}: {message}",
@@ -250,7 +245,7 @@ impl Report {
             "sometimes": sometimes.collect::<Vec<_>>(),
             "violation": explored.found.as_ref().map(|found| json!({
                 "property": found.counterexample.violation.property,
-                "story": found.counterexample.violation.story,
+                "story": found.counterexample.violation.message(),
                 "depth": found.depth,
                 "actions": found.counterexample.actions().len(),
                 "replayable": found.can_be_replayed,

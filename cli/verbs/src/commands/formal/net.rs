@@ -1,6 +1,4 @@
 //! `synod net`: analyses and draws a Petri net, or replays a run of two-phase commit on one.
-//!
-//! A misfit is the first event of a trace whose transition cannot fire.
 use std::{
     fs,
     path::{Path, PathBuf},

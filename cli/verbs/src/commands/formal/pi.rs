@@ -1,6 +1,4 @@
 //! `synod pi`: steps a process of the π-calculus, searches it for a deadlock, or compares it with another.
-//!
-//! A `Walk` is the moves taken, with those possible next.
 use std::path::PathBuf;
 
 use anyhow::anyhow;

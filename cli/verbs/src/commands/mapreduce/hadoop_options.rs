@@ -73,7 +73,7 @@ const OPTIONS: [(&str, Translation); 33] = [
 ///
 /// # Errors
 /// An option is not supported. The message names an alternative.
-pub(crate) fn typed(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>, String> {
+pub(crate) fn translate_options(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>, String> {
     let mut words: Vec<OsString> = words.collect();
     if words.get(1).is_none_or(|verb| verb != "mapreduce")
         || words.get(2).is_none_or(|job| job != "streaming")
@@ -85,10 +85,11 @@ pub(crate) fn typed(words: impl Iterator<Item = OsString>) -> Result<Vec<OsStrin
     let mut translated = Vec::new();
     for word in words.split_off(3) {
         let may_be_value = std::mem::take(&mut is_value);
-        let typed = word.to_str().and_then(|word| word.strip_prefix('-')).filter(|_| !may_be_value);
-        let Some((name, meant)) = typed.and_then(|name| OPTIONS.iter().find(|(known, _)| *known == name))
+        let option_name = word.to_str().and_then(|word| word.strip_prefix('-')).filter(|_| !may_be_value);
+        let Some((name, meant)) =
+            option_name.and_then(|name| OPTIONS.iter().find(|(known, _)| *known == name))
         else {
-            if let Some(name) = typed.filter(|name| is_misspelt(name)) {
+            if let Some(name) = option_name.filter(|name| is_misspelt(name)) {
                 let meant = nearest(name, OPTIONS.iter().map(|(known, _)| *known));
                 let meant = meant.map(|meant| format!("; did you mean -{meant}?")).unwrap_or_default();
                 return Err(format!(
@@ -96,7 +97,7 @@ pub(crate) fn typed(words: impl Iterator<Item = OsString>) -> Result<Vec<OsStrin
                 ));
             }
             // An option of this program may take a value that looks like one of Hadoop's.
-            is_value = typed.is_some_and(takes_value);
+            is_value = option_name.is_some_and(takes_value);
             translated.push(word);
             continue;
         };
@@ -138,7 +139,7 @@ mod tests {
     use super::*;
 
     fn translated(line: &str) -> Result<String, String> {
-        let words = typed(line.split(' ').map(OsString::from))?;
+        let words = translate_options(line.split(' ').map(OsString::from))?;
         Ok(words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" "))
     }
 

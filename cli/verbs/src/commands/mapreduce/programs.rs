@@ -102,7 +102,6 @@ impl ProgramArgs {
             job.splits = Splits::HADOOP;
         }
         self.format(&mut job)?;
-        // `set` applies the `-D` properties. `idle` has warnings about those without an effect.
         let Extras { reducers, idle } = set(&mut job, &self.property, self.partitioner.as_deref())?;
         idle.iter().for_each(|idle| eprintln!("warning: {idle}"));
         options.reducers = options.reducers.or(reducers).or(self.as_hadoop.then_some(1));

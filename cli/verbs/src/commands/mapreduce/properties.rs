@@ -124,8 +124,8 @@ pub(crate) fn set(
     let named: Vec<(String, &str)> =
         properties.iter().map(|(name, value)| (named(name), &value[..])).collect();
     let value = |wanted: &str| named.iter().rev().find(|(name, _)| name == wanted).map(|(_, value)| *value);
-    for ((name, value), (typed, _)) in named.iter().zip(properties) {
-        set_one(streaming, &mut others, name, value, typed)?;
+    for ((name, value), (given_name, _)) in named.iter().zip(properties) {
+        set_one(streaming, &mut others, name, value, given_name)?;
     }
 
     let parts = |name: &str| value(name).map_or(Ok(Vec::new()), KeyPart::parse);
@@ -157,53 +157,56 @@ pub(crate) fn set(
     Ok(others)
 }
 
-/// Applies one property. `name` is its current name, and `typed` the spelling that the user gave, for error
-/// messages.
+/// Applies one property. `name` is its current name, and `given_name` the spelling that the user gave, for
+/// error messages.
 fn set_one(
     streaming: &mut Streaming,
     others: &mut Extras,
     name: &str,
     value: &str,
-    typed: &str,
+    given_name: &str,
 ) -> Result<(), Error> {
     let keys = &mut streaming.keys;
     let is_true = || match value.trim() {
         "true" => Ok(true),
         "false" => Ok(false),
-        _ => Err(Error::Usage(format!("-D {typed}={value}: write true or false"))),
+        _ => Err(Error::Usage(format!("-D {given_name}={value}: write true or false"))),
     };
     match name {
-        "mapreduce.job.reduces" => others.reducers = Some(number(typed, value)?),
-        "mapreduce.job.maps" => streaming.splits.pieces = number(typed, value)?,
-        "mapreduce.input.fileinputformat.split.minsize" => streaming.splits.at_least = number(typed, value)?,
-        "mapreduce.input.fileinputformat.split.maxsize" => streaming.splits.at_most = number(typed, value)?,
+        "mapreduce.job.reduces" => others.reducers = Some(number(given_name, value)?),
+        "mapreduce.job.maps" => streaming.splits.pieces = number(given_name, value)?,
+        "mapreduce.input.fileinputformat.split.minsize" => {
+            streaming.splits.at_least = number(given_name, value)?
+        }
+        "mapreduce.input.fileinputformat.split.maxsize" => {
+            streaming.splits.at_most = number(given_name, value)?
+        }
         // Hadoop's unit is the millisecond.
-        "mapreduce.task.timeout" => streaming.timeout = number::<u64>(typed, value)?.div_ceil(1_000),
+        "mapreduce.task.timeout" => streaming.timeout = number::<u64>(given_name, value)?.div_ceil(1_000),
         "mapreduce.map.maxattempts" | "mapreduce.reduce.maxattempts" => {
-            streaming.tries = number(typed, value)?
+            streaming.tries = number(given_name, value)?
         }
         "mapreduce.output.textoutputformat.separator" => streaming.output.separator = Some(value.into()),
         "mapreduce.output.fileoutputformat.compress" => streaming.output.gzip = is_true()?,
         "mapreduce.output.fileoutputformat.compress.codec" if class_name(value) == "GzipCodec" => {}
         "mapreduce.output.fileoutputformat.compress.codec" => {
-            return Err(unsupported(typed, value, "GzipCodec is"));
+            return Err(unsupported(given_name, value, "GzipCodec is"));
         }
         "mapreduce.fileoutputcommitter.marksuccessfuljobs" => streaming.marks_success = is_true()?,
         "mapreduce.map.output.key.field.separator" => keys.part_separator = value.into(),
         "stream.map.output.field.separator" => keys.separator = value.into(),
-        "stream.num.map.output.key.fields" => keys.fields = number(typed, value)?,
+        "stream.num.map.output.key.fields" => keys.fields = number(given_name, value)?,
         "stream.reduce.input.field.separator" => keys.reducer_separator = value.into(),
-        // `reducer_keys` is the separator of the reducer's fields, and the number of fields in its key.
         "stream.reduce.output.field.separator" => {
             streaming.output.reducer_keys.get_or_insert(("\t".into(), 1)).0 = value.into();
         }
         "stream.num.reduce.output.key.fields" => {
-            streaming.output.reducer_keys.get_or_insert(("\t".into(), 1)).1 = number(typed, value)?;
+            streaming.output.reducer_keys.get_or_insert(("\t".into(), 1)).1 = number(given_name, value)?;
         }
         "stream.non.zero.exit.is.failure" => streaming.fails_on_status = is_true()?,
         "stream.map.input.ignoreKey" => streaming.gives_places = !is_true()?,
         "mapreduce.input.lineinputformat.linespermap" => {
-            let lines = number(typed, value)?;
+            let lines = number(given_name, value)?;
             // This applies only to `NLineInputFormat`, which has set `lines` already.
             streaming.splits.lines = streaming.splits.lines.map(|_| lines);
         }
@@ -215,7 +218,7 @@ fn set_one(
         _ if TUNING_PREFIXES.iter().any(|start| name.starts_with(start)) => {}
         _ if ["mapreduce.", "mapred.", "stream."].iter().any(|start| name.starts_with(start)) => {
             return Err(Error::Usage(format!(
-                "-D {typed} is not supported; docs/mapreduce.md lists the properties that are. Programs find any other name among their \
+                "-D {given_name} is not supported; docs/mapreduce.md lists the properties that are. Programs find any other name among their \
                  variables, such as `my_limit` for -D my.limit=5"
             )));
         }

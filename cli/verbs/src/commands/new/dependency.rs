@@ -1,9 +1,7 @@
 //! How a new project gets Synod. No registry has it, and the path of a checkout would hold on this machine
 //! only.
 //!
-//! So the project either depends on a Git revision or gets a vendored copy. A `Tree` is Synod's sources on
-//! this machine, a `Revision` is a repository's URL with a commit, and a `Library` is the set of crates to
-//! copy.
+//! So the project either depends on a Git revision or gets a vendored copy.
 use anyhow::anyhow;
 use serde_json::Value;
 use synod_lab_core::commands::shell_quote;

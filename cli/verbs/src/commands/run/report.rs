@@ -1,8 +1,4 @@
 //! Reports a run, as text for people and as JSON for programs.
-//!
-//! `run.promise` is the name and the verdict of the guarantee to clients, such as linearizability, which is
-//! checked on their history: `Kept` means that it holds. `run.story` is the list of main events, and
-//! `run.sometimes` counts the coverage goals. A lecture is an algorithm's small demonstration run.
 use std::{fmt::Write as _, path::PathBuf};
 
 use bytesize::ByteSize;

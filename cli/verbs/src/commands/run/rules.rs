@@ -1,8 +1,4 @@
 //! Describes the rules of a scenario.
-//!
-//! A scenario is a script for fault injection. Each rule has a trigger (`when`) and a list of faults to
-//! `pick` one from. An action names the fault (`does`), its targets, its duration, and optionally a
-//! partition's `shape` or a message `kind`. `Who::It` is the node that the trigger's predicate matched.
 use std::{ops::Range, time::Duration};
 
 use synod_simulator::{Action, Config, Moment, Rule, When, Who};

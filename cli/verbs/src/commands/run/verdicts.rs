@@ -1,8 +1,4 @@
 //! Groups the verdicts on the properties of a run into the lines of its report.
-//!
-//! `run.promise` is the name and the verdict of the guarantee to clients, such as linearizability, which is
-//! checked on their history: `Kept` means that it holds. `run.property` is that guarantee's key among the
-//! verdicts. `run.after_the_heal` describes the progress after the faults ended.
 use synod_lab_core::{
     promise::{History, Judged},
     protocol::verdicts::{Verdict, Verdicts},

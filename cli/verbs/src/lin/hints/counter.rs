@@ -1,8 +1,7 @@
 //! Tries other interpretations of a counter's numbers.
 //!
 //! When a counter's history is not linearizable, the file may have been misread: increments may return the
-//! old value, their numbers may be results and not amounts, or the counter may not start at 0. `has_initial`
-//! means that the user gave `--initial`.
+//! old value, their numbers may be results and not amounts, or the counter may not start at 0.
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
@@ -17,10 +16,10 @@ pub(super) fn of(
     has_initial: bool,
     options: &Options,
 ) -> Option<String> {
-    if holds(history, options, as_fetch_add) {
+    if is_linearizable_as(history, options, as_fetch_add) {
         return Some("; if increments return the previous value, pass --operation inc=fetch-add".to_owned());
     }
-    if holds(history, options, amount_as_result) {
+    if is_linearizable_as(history, options, amount_as_result) {
         let hint = "; if the numbers of the increments are their results, pass --column value=output";
         return Some(hint.to_owned());
     }
@@ -28,7 +27,11 @@ pub(super) fn of(
 }
 
 /// Returns whether a history is linearizable with other operations in place of its own.
-fn holds(history: &History, options: &Options, other: fn(Operation) -> Option<Operation>) -> bool {
+fn is_linearizable_as(
+    history: &History,
+    options: &Options,
+    other: fn(Operation) -> Option<Operation>,
+) -> bool {
     if !options.has_time() {
         return false;
     }

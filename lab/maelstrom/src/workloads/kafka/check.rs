@@ -2,10 +2,6 @@
 //!
 //! `check` first indexes the requests by log. From the replies, it then reconstructs the message at each
 //! offset. Finally it checks each poll against those logs, and looks for messages that no poll returned.
-//!
-//! Calls are identified by their index in the history, and only a `send` has a `key`. Final polls come after
-//! all faults are healed. `violate` fails the test, `warn` and `warn_of_schema` do not, and `unknown` says
-//! why there is no verdict.
 use std::{
     collections::{BTreeMap, HashMap},
     time::Duration,

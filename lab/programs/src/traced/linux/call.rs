@@ -20,6 +20,7 @@ pub(super) struct Syscall {
     pub(super) memory: Rc<Memory>,
     pub(super) number: i64,
     pub(super) arguments: [u64; 6],
+    /// What earlier attempts at the same call have found and written.
     pub(super) progress: Progress,
     /// Whether the kernel has carried out a call for this stop, so that the thread is now past the call.
     pub(super) is_executed: bool,
@@ -87,8 +88,7 @@ impl TracedProgram {
         let registers = ptrace::getregs(thread)?;
         let user_regs_struct { rdi, rsi, rdx, r10, r8, r9, rip, rsp, orig_rax, .. } = registers;
         let state = self.thread(thread)?;
-        // `calls_to_retry` holds the calls that `repeat` has postponed. A call from the same site continues
-        // with their progress.
+        // A call from the site of a postponed call continues with its progress.
         let progress = match state.calls_to_retry.iter().position(|attempt| attempt.call_site == (rip, rsp)) {
             Some(index) => state.calls_to_retry.swap_remove(index),
             None => Progress { call_site: (rip, rsp), ..Progress::default() },

@@ -1,8 +1,6 @@
 //! The table of the system calls at which a program stops. All other calls go straight to the kernel.
 //!
 //! The driver intercepts these with seccomp and ptrace, to run the program deterministically in virtual time.
-//! A handler returns `Pass` to let the kernel execute the call, `Poll` to do so but delay a thread that
-//! busy-waits, or `Answer` to return a value itself.
 use nix::{errno::Errno, libc};
 
 use super::{
@@ -57,8 +55,7 @@ fn handler(number: i64) -> Option<Handler> {
             TracedProgram::send_signal
         }
         SYS_pause | SYS_rt_sigsuspend | SYS_rt_sigtimedwait => TracedProgram::wait_for_signal,
-        // A program sees virtual process ids, which are the same in every run. `call_with_real_id` translates
-        // one back for the kernel.
+        // A program sees virtual process ids, which are the same in every run.
         SYS_getpid => |traced, call| Ok(Decision::Answer(traced.process(call.process)?.virtual_pid.into())),
         SYS_getppid => TracedProgram::getppid,
         SYS_getpgid | SYS_getsid | SYS_prlimit64 => TracedProgram::call_with_real_id,

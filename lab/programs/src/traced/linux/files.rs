@@ -5,12 +5,7 @@
 //!
 //! Before a call that may block, the thread therefore makes a `poll` in its place. If the file is ready, the
 //! thread repeats its call, which now goes to the kernel. Otherwise the thread is parked until some file
-//! changes. `call.progress` keeps what earlier attempts at the same call have found and written.
-//!
-//! Each handler decides about an intercepted system call: `Pass` lets the kernel execute it, `Poll` does so
-//! but delays a thread that busy-waits, `Answer` returns a value, `Again` repeats the call, and `Park`
-//! suspends the thread. With `execute`, a handler has the kernel run another call in place of the intercepted
-//! one, and gets its result, which is a negated errno after a failure.
+//! changes.
 use std::{
     fs,
     io::Read,

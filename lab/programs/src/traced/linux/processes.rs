@@ -2,15 +2,10 @@
 //! exit.
 //!
 //! The driver (`TracedProgram`) makes the program deterministic by running one thread at a time. When a
-//! system call would block, the driver parks the thread until the awaited event: `Wait::Files` is any change
-//! of a pipe, socket or timer, and `Wait::Child` any process's end.
+//! system call would block, the driver parks the thread until the awaited event occurs.
 //!
 //! The kernel ends threads in an order of its own. The driver therefore waits until an exit is complete
 //! before it runs another thread.
-//!
-//! `self.group` is the program's process group, whose leader is the first process. `self.ready` queues the
-//! threads that can run. `execute` has the kernel run a system call in place of the intercepted one, and
-//! `Decision::Answer` gives the thread its result.
 use std::rc::Rc;
 
 use nix::{

@@ -3,10 +3,6 @@
 //! The kernel queues and delivers them as usual. It cannot interrupt a parked thread, though, so the driver
 //! does that: after each `kill` and each end of a process, it looks in `/proc` for a parked thread that has a
 //! signal to handle.
-//!
-//! A parked thread is one that the driver keeps stopped under ptrace in place of a blocking call. Sets of
-//! signals are bit masks. A handler's `Decision` either answers the call, parks the thread, or passes the
-//! call to the kernel.
 use std::fs;
 
 use nix::{errno::Errno, libc, unistd::Pid};
@@ -105,8 +101,7 @@ impl TracedProgram {
             Wait::Input | Wait::Signal { .. } => Ok(()),
             // An interrupted sleep writes its remaining time to the caller's buffer.
             Wait::Sleep => self.write_rest_of_sleep(&call).and(call.answer(error(Errno::EINTR))),
-            // `timeout_argument` recognises the variants of `poll`, `select` and `epoll_wait`, which are
-            // never restarted.
+            // The variants of `poll`, `select` and `epoll_wait` are never restarted.
             _ if wait == Wait::Futex || timeout_argument(call.number).is_some() => {
                 call.answer(error(Errno::EINTR))
             }

@@ -1,8 +1,7 @@
 //! The virtual clock, and the calls that read it or wait for it. All clocks of the kernel show this one time.
 //!
-//! Times are nanoseconds since 1970. The handlers answer system calls that ptrace has intercepted; `Park`
-//! suspends the thread until it is woken or its deadline passes. Each process has a copy of the clock, which
-//! its patched vDSO reads and advances without a system call.
+//! Times are nanoseconds since 1970. Each process has a copy of the clock, which its patched vDSO reads and
+//! advances without a system call.
 use std::time::Duration;
 
 use nix::{errno::Errno, libc};

@@ -1,8 +1,7 @@
 //! Emulates `timerfd` in virtual time, for a program whose system calls the ptrace driver intercepts.
 //!
 //! A real timerfd would fire in real time. The program gets a pipe instead, and the driver writes the number
-//! of expirations into it. Reads and polls then need no special case. A handler returns `Decision::Answer`
-//! with the result that the program gets for its system call.
+//! of expirations into it. Reads and polls then need no special case.
 use std::{
     fs::{self, File},
     io::{self, Read, Write},
@@ -65,8 +64,7 @@ impl TracedProgram {
         let flags = call.arguments[1] & (libc::O_NONBLOCK | libc::O_CLOEXEC) as u64;
         let arguments = [call.memory.scratch(), flags, 0, 0, 0, 0];
         let path = timer.path() + "\0";
-        // In place of its `timerfd_create`, the program opens the driver's pipe. `execute_with` puts the path
-        // into its scratch memory.
+        // In place of its `timerfd_create`, the program opens the driver's pipe.
         let descriptor = self.execute_with(call, libc::SYS_open, arguments, path.as_bytes())?;
         self.timers.push(timer);
         Ok(Decision::Answer(descriptor))
@@ -89,8 +87,6 @@ impl TracedProgram {
         let old_address =
             if call.number == libc::SYS_timerfd_gettime { call.arguments[1] } else { old_address };
         if call.number == libc::SYS_timerfd_settime {
-            // `time` reads a `timespec`, whose fraction is in `NANOS`, from the program's memory. A null
-            // address gives `None`.
             let interval = memory.time(new_address, NANOS)?.ok_or(Errno::EFAULT)?;
             let value = memory.time(new_address + OFFSET_OF_VALUE, NANOS)?.filter(|&value| value != 0);
             let is_absolute = flags as i32 & libc::TFD_TIMER_ABSTIME != 0;

@@ -1,8 +1,4 @@
 //! Reports what the search has found out about a net.
-//!
-//! A pump proves a Petri net unbounded: after its `prefix`, each firing of its `cycle` adds tokens to some
-//! places. `dies` names a transition with a firing sequence after which it can never fire. `report.row` adds
-//! a line, and `report.check` adds one that decides the exit code.
 use serde_json::{Value, json};
 use synod_concurrency_nets::{Analysis, Bound, End, ExtendedNet, Net, Reachability, Witness};
 
@@ -64,7 +60,7 @@ fn state_space(analysis: &Analysis, report: &mut Report) {
     report.row("state space", &text);
     report.json["state_space"] = json!({
         "complete": analysis.end == End::Complete, "markings": analysis.markings, "firings": analysis.firings,
-        "most_in_a_place": most_in_a_place(analysis), "most_in_a_marking": analysis.most_tokens, "deadlocks": analysis.deadlocks,
+        "most_in_a_place": max_tokens_in_a_place(analysis), "most_in_a_marking": analysis.most_tokens, "deadlocks": analysis.deadlocks,
     });
     if analysis.end == End::Overflow {
         report.stop = Some(format!("a place gets more than {} tokens", u32::MAX));
@@ -98,7 +94,7 @@ fn bounded(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
         if analysis.bounds.iter().any(|bound| matches!(bound, Bound::AtLeast(_))) {
             return (None, vec![]);
         }
-        let max = counted(most_in_a_place(analysis).unwrap_or(0), "token");
+        let max = counted(max_tokens_in_a_place(analysis).unwrap_or(0), "token");
         return (
             Some(true),
             vec![format!("at most {max} in a place, and {} in a marking", analysis.most_tokens)],
@@ -195,7 +191,7 @@ pub(super) fn marking(net: &Net, marking: &[u64]) -> (String, Value) {
     (if parts.is_empty() { "empty".to_owned() } else { parts.join(", ") }, json)
 }
 
-fn most_in_a_place(analysis: &Analysis) -> Option<u64> {
+fn max_tokens_in_a_place(analysis: &Analysis) -> Option<u64> {
     let exact = |bound: &Bound| if let Bound::Exactly(max) = bound { Some(*max) } else { None };
     analysis.bounds.iter().try_fold(0, |max, bound| Some(exact(bound)?.max(max)))
 }

@@ -1,7 +1,4 @@
 //! The follow-up commands that a sweep and a run print all work.
-//!
-//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 1 for a
-//! violation, 3 for no verdict.
 use insta::assert_snapshot;
 use synod_lab::{ALGORITHMS, Counterexample, counterexample::Schedule, node_knobs};
 use synod_protocol::Violation;
