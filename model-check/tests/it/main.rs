@@ -6,11 +6,6 @@
 //!   arrived. Only `CrashModel::Both` lets a crash keep that record and lose the earlier message.
 //! * `Counter` counts requests on disk, with a response (`Command::IncrementAndReply`) or without.
 //!   `RollbackWatch` notices when a restart loses two of them.
-//!
-//! A `Scope` bounds a search: its `scripts` are each client's requests, and `cursors` is its crash model. A
-//! `Cluster` adds a `Watch` with the invariants, and a `Promise` or `None` as the history check. A result
-//! lists the coverage goals in `sometimes`, and `did` marks those that were reached. `unique` counts distinct
-//! states, and `generated` includes repeats. `Engine::Simulation` walks at random.
 #[cfg(feature = "stateright")]
 mod symmetry;
 mod toys;

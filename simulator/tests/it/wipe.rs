@@ -313,8 +313,7 @@ fn wipes(actions: &[untimed::Action<Mirror>]) -> usize {
     actions.iter().filter(|action| matches!(action, untimed::Action::Wipe { .. })).count()
 }
 
-/// `with_late_replies` draws actions that hold replies back. No node is exempt from faults (`spared`) or
-/// targeted as the leader (`is_favourite`).
+/// No node is exempt from faults, or preferred as their target.
 #[test]
 fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
     let node_config = MirrorConfig { nodes: 5, joins: true };

@@ -28,7 +28,7 @@ pub fn a_silent_member_is_declared_failed(_: &Trial) -> Verdict {
     among(2, |cluster| {
         for state in [Alive, Suspect, Suspect, Failed, Failed] {
             silent_period(cluster, 1)?;
-            holds(cluster, 1, 2, state, 0)?;
+            expect_belief(cluster, 1, 2, state, 0)?;
         }
         Ok(())
     })
@@ -41,10 +41,10 @@ pub fn an_ack_ends_its_probe(_: &Trial) -> Verdict {
         cluster.deliver(1, 2, "Ping")?;
         cluster.deliver_a_copy(2, 1, "Ack")?;
         cluster.fire(1, Period)?;
-        holds(cluster, 1, 2, Alive, 0)?;
+        expect_belief(cluster, 1, 2, Alive, 0)?;
         cluster.deliver(2, 1, "Ack")?;
         cluster.fire(1, Period)?;
-        holds(cluster, 1, 2, Suspect, 0)
+        expect_belief(cluster, 1, 2, Suspect, 0)
     })
 }
 
@@ -60,7 +60,7 @@ pub fn others_ping_in_its_place(_: &Trial) -> Verdict {
         cluster.expect(are_right, "n1 should send a PingReq to k = 3 members other than its target")?;
         cluster.settle()?;
         cluster.fire(1, Period)?;
-        holds(cluster, 1, target, Alive, 0)
+        expect_belief(cluster, 1, target, Alive, 0)
     })
 }
 
@@ -71,14 +71,14 @@ pub fn a_suspect_refutes(_: &Trial) -> Verdict {
         cluster.fire(1, Period)?;
         cluster.deliver_a_copy(1, 2, "Ping")?;
         cluster.settle()?;
-        holds(cluster, 1, 2, Alive, 1)?;
+        expect_belief(cluster, 1, 2, Alive, 1)?;
         cluster.restart(2)?;
-        holds(cluster, 2, 2, Alive, 1)?;
+        expect_belief(cluster, 2, 2, Alive, 1)?;
         // The second accusation is that n2 has failed.
         (0..4).try_for_each(|_| silent_period(cluster, 1))?;
         cluster.fire(1, Reconnect)?;
         cluster.settle()?;
-        holds(cluster, 1, 2, Alive, 2)
+        expect_belief(cluster, 1, 2, Alive, 2)
     })?;
     synod_teaching_judge::check_claim(|| {
         let n1 = told(&[(1, Suspect, 0), (1, Suspect, 0), (1, Alive, 1)]);
@@ -96,13 +96,13 @@ pub fn old_news_changes_nothing(_: &Trial) -> Verdict {
         cluster.lose_all(1, 2, "Ping")?;
         cluster.fire(1, Period)?;
         cluster.deliver(2, 1, "Ping")?;
-        holds(cluster, 1, 2, Suspect, 0)?;
+        expect_belief(cluster, 1, 2, Suspect, 0)?;
         // n2 refutes, and says so in a ping of its own, while the probe of its old incarnation fails.
         cluster.deliver(1, 2, "Ack")?;
         cluster.fire(2, Period)?;
         cluster.deliver_all(2, 1, "Ping")?;
         cluster.fire(1, Period)?;
-        holds(cluster, 1, 2, Alive, 1)
+        expect_belief(cluster, 1, 2, Alive, 1)
     })
 }
 
@@ -178,7 +178,7 @@ fn silent_period(cluster: &mut Cluster<'_>, node: u32) -> Done {
 }
 
 /// Checks that `node` lists `member` with this state and incarnation.
-fn holds(cluster: &Cluster<'_>, node: u32, member: u32, state: State, incarnation: u64) -> Done {
+fn expect_belief(cluster: &Cluster<'_>, node: u32, member: u32, state: State, incarnation: u64) -> Done {
     let (held, due) = (cluster.node(node).status(NodeId(member)), Status { incarnation, state });
     cluster.expect(held == due, &format!("n{node} lists n{member} as {held}, but should list it as {due}"))
 }

@@ -334,8 +334,6 @@ impl<P: CommitProtocol> Algorithm for Commit<P> {
 }
 
 /// Connects the lab to the simulator. `counted` also fails a run at the given number of messages.
-/// `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state in the timeline. `typed`
-/// parses a request in the debugger, with examples as its error. `promise` checks the clients' history.
 impl<P: CommitProtocol> Simulated for Commit<P> {
     forward! {
         request: clients::request,
