@@ -14,7 +14,6 @@ const INTERNAL: &[&str] = &[
     "hot",
     "kv",
     "lecture",
-    "library_cluster_path",
     "Listing",
     "memory",
     "node_knobs",

@@ -3,7 +3,6 @@
 #![allow(deprecated, reason = "released programs call these names")]
 use synod_lab::{
     Algorithm, ClientId, Draws, Entry, NodeId, RunDefaults, Simulated,
-    chain::Chain,
     conform::Conforms,
     pbft::Pbft,
     protocol::{Effects, Input, Node, Time},
@@ -18,7 +17,7 @@ fn former_names_give_the_results_of_the_algorithm() {
     let draws = || Draws::new(7, Site::Swarm, 0, 0);
 
     assert_eq!(Pbft::LEAST_NODES, 5);
-    assert_ne!(Chain::usual(), RunDefaults::default());
+    assert_ne!(Pbft::usual(), RunDefaults::default());
     assert_ne!(Raft::drawn_config(5, &mut draws()), Raft::config(5));
     assert_eq!(Raft::drawn_config(5, &mut draws()), Raft::random_config(5, &mut draws()));
     assert!(!Raft::drawn_load(5, &mut draws()).is_empty());

@@ -15,14 +15,16 @@ const DOCUMENTED: &str = "
     runtime/driver runtime/log simulator snapshot storage storage/crash synod telemetry text tla
     transactions vector-clock";
 
+/// A member may get a clearer name, beside its former one.
 const MEMBERS_OF_SIMULATED: &str = "
     ASKS_IN_ORDER CAN_BE_CLONED COMPOSE FAULTS HAS_LEADER KINDS LECTURE SAME_ON_ALL_NODES SERVES_WITHIN
     TICK_AND_FLUSH TRUSTS_TIMERS ask byzantine caption captions chronicle comes_back confirmed_reads count
-    deployment describe disagreement random_config random_workload ends_session format_request format_response
-    groups has_rejoined holds invariants is_favourite is_whole label liveness load losing_disks max_down
-    meter narrator needed with_clock_drift predicates promise properties real_config renamed renumber repeats
-    request roles say re_sign sometimes summary takes_effect tolerance tolerance_under typed unsettled
-    usual";
+    coverage_goals deployment describe disagreement drawn_config drawn_load ends_session format_request
+    format_response groups has_rejoined holds invariants is_fault_target is_favourite is_whole label liveness
+    load losing_disks max_down meter must_restart narrator needed on_clocks parse_request pending_work
+    predicates promise properties random_config random_workload re_sign real_config renamed renumber repeats
+    request reuse_response roles run_defaults say signed_again sometimes state_renderer summary takes_effect
+    tolerance tolerance_under typed unsettled usual with_clock_drift";
 
 #[test]
 fn each_new_public_type_can_grow_or_is_hidden() {

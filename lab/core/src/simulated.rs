@@ -202,13 +202,6 @@ pub trait Simulated: Algorithm {
     #[doc(hidden)]
     const CAN_BE_CLONED: bool = true;
 
-    /// Returns the path of the function that describes a third-party library. A generated regression test
-    /// calls it, because the type of the algorithm does not say which library is meant.
-    #[doc(hidden)]
-    fn library_cluster_path() -> Option<String> {
-        None
-    }
-
     /// The faults that sweeps inject, by default [`Fault::DEFAULT`].
     /// With [`Fault::Wipe`] among them ([`Fault::WITH_WIPE`]), a node that lost its disk must rejoin by
     /// itself. Sweeps then also boot the old disk again: see [`Node::fences`], or opt out with

@@ -371,7 +371,11 @@ impl Cluster {
         let least_nodes = self.sizes.iter().copied().min().unwrap_or(DEFAULT.least_nodes);
         let faults = self.faults;
         let serves_within = self.serves_within();
-        let subject = Subject { faults, least_nodes, serves_within, ..DEFAULT };
+        let (_, adapter_path) = self.adapter;
+        let adapter_crate = adapter_path.split("::").next().unwrap_or(adapter_path);
+        let subject =
+            Subject { faults, least_nodes, serves_within, ..DEFAULT }.with_adapter_crate(adapter_crate);
+
         if UNTIMED_FAULTS.iter().all(|fault| self.faults.contains(fault)) {
             return subject;
         }

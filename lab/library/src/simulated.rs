@@ -87,13 +87,6 @@ impl Simulated for AnyLibrary {
     /// A clone of a hosted node cannot take steps.
     const CAN_BE_CLONED: bool = false;
 
-    /// `synod new --library` puts `cluster` at the root of the adapter's crate.
-    fn library_cluster_path() -> Option<String> {
-        let (_, adapter_path) = cluster_under_test().adapter;
-        let (adapter_crate, _) = adapter_path.split_once("::")?;
-        Some(format!("{adapter_crate}::cluster"))
-    }
-
     /// Chooses random node settings for one seed of a sweep.
     fn random_config(nodes: u32, draws: &mut Draws) -> Settings {
         settings(nodes, draws.below(1_000_000), |values| values[draws.below(values.len() as u64) as usize])

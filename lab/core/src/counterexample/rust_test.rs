@@ -9,9 +9,9 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
     let name = test_name(counterexample, subject);
     let replay_file = raw_string(&counterexample.text(subject));
 
-    let replay = match (subject.table().library_cluster_path)() {
-        Some(cluster) => format!(
-            "// This must be the `Cluster` whose `entry` the program runs.\n    {cluster}().replay(FOUND)"
+    let replay = match subject.table().adapter_crate {
+        Some(adapter_crate) => format!(
+            "// This must be the `Cluster` whose `entry` the program runs.\n    {adapter_crate}::cluster().replay(FOUND)"
         ),
         None => format!("synod::check_replay::<{}>(FOUND)", public_path(subject.type_path())),
     };

@@ -32,7 +32,7 @@ impl AlgorithmTable {
             byzantine: ByzantineModel::of::<A>(),
             mixing: Mixing::of::<A>(),
             lecture: A::LECTURE,
-            library_cluster_path: A::library_cluster_path,
+            adapter_crate: None,
             boot_debugger: live::start::<A>,
             parse_request: requests::parse::<A>,
             format_request: requests::format::<A>,

@@ -106,6 +106,15 @@ impl Subject {
         Subject { moves: |_| None, shrink_moves: |_| None, ..self }
     }
 
+    /// Names the crate with the adapter of a third-party library. A generated regression test calls the
+    /// function `cluster` at its root, because all libraries share one type of algorithm.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_adapter_crate(mut self, name: &'static str) -> Subject {
+        self.liars.table.adapter_crate = Some(name);
+        self
+    }
+
     /// Removes the runs of a sweep from the table and from its views, so that a program which never sweeps
     /// does not contain them.
     #[doc(hidden)]

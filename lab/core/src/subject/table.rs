@@ -28,8 +28,8 @@ pub(crate) struct AlgorithmTable {
     pub(crate) mixing: Mixing,
     /// The scenario of `synod run --lecture`, as TOML.
     pub(crate) lecture: &'static str,
-    /// Returns the path of the function that describes a third-party library, if the algorithm is one.
-    pub(crate) library_cluster_path: fn() -> Option<String>,
+    /// The crate with the adapter, if the algorithm is a third-party library.
+    pub(crate) adapter_crate: Option<&'static str>,
     /// Boots the nodes of a run, and executes none of its actions. The `Counterexample` describes the run,
     /// which need not fail.
     pub(crate) boot_debugger: fn(&Counterexample) -> Box<dyn Cluster>,
