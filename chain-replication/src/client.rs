@@ -36,7 +36,7 @@ impl<S: StateMachine> Chain<S> {
             Some(to) if to != self.id => {
                 self.send(to, Body::Call { caller: from, command: Shared::new(command.clone()) }, out)
             }
-            // The chain is too short to serve, so the client has to try again.
+            // This node knows no chain that serves, so the client has to try again.
             _ => out.redirect(from, None),
         }
     }

@@ -227,8 +227,8 @@ impl<S: StateMachine> Chain<S> {
 
     /// Judges this server's state at the beginning of a transfer of the state after `index`.
     fn own_state(&self, index: Index) -> OwnState<S> {
-        // No chain can fall back to this state if the current chain serves, or if the state is empty or lacks
-        // a committed update.
+        // No chain can fall back to this state if the current chain serves, or if it lacks a committed
+        // update. An empty state has nothing to lose.
         if self.configuration.serves || self.last() < index || self.last() == Index::ZERO {
             return OwnState::Dispensable;
         }

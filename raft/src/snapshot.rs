@@ -130,7 +130,7 @@ impl<S: StateMachine> Server<S> {
         }
 
         let Some(min_bytes) = self.settings.snapshot_after_bytes else { return false };
-        let last_snapshot_bytes =
+        let due_after_bytes =
             self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes) / self.snapshot_rate();
         // Compaction moves the entries that stay. While a long log is applied, it waits until it drops at
         // least as many.
@@ -138,7 +138,7 @@ impl<S: StateMachine> Server<S> {
         let staying = self.commit_index.0 - self.last_applied.0;
 
         self.applied_bytes >= min_bytes
-            && self.applied_bytes > last_snapshot_bytes
+            && self.applied_bytes > due_after_bytes
             && dropped >= staying
             && !self.is_cutting()
     }

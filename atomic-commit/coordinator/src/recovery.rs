@@ -48,7 +48,8 @@ impl<R: Resource> Coordinator<R> {
     /// Returns the decision that is safe to send to the resource, or `None` if the log cannot tell.
     fn proven_decision(&mut self, index: usize, txn: TxnId) -> Option<Decision> {
         let entry = self.store.state.entry(&self.members[index].name, txn)?;
-        // A commit is logged before any resource is told, so a transaction without a decision can be aborted.
+        // A commit is logged before any resource is told, so a transaction without a decision can be aborted,
+        // unless the log is an old copy, and another resource has committed it.
         if entry.decision.is_none() && !self.is_committed_elsewhere(index, txn) {
             return Some(Decision::Abort);
         }

@@ -190,7 +190,8 @@ impl ThreePhase {
                 return out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
             }
 
-            // No node has decided, so either outcome is safe. A pre-commit proves that all voted yes.
+            // No node has decided, so an abort is safe. A commit is safe only if a pre-commit proves that all
+            // voted yes.
             let is_committable = reports.iter().any(|report| report.standing == Standing::PreCommitted);
             let decision = if is_committable { Decision::Commit } else { Decision::Abort };
             return self.end(txn, decision, out);

@@ -2,9 +2,10 @@
 #![warn(missing_docs)]
 
 // Throughout the crate, an *object* is an independent part of a history, such as one key. Operations have a
-// *number* in the history, and a *local* index within their object. An *open* operation never got a response.
-// A *class* is a distinct pair of request and response, a *swap* is a compare-and-set, and a *core* is a set
-// of operations that has no linearization.
+// *number* in the history, and a *local* index within their object. An *unanswered* operation (`is_open`)
+// never got a response. In a search, an operation is *open* between its call and its return. A *class* is a
+// distinct pair of request and response, a *swap* is a compare-and-set, and a *core* is a set of operations
+// that has no linearization.
 pub mod model;
 mod options;
 mod distinct;

@@ -88,8 +88,11 @@ impl<L: Lab> Simulated for Raft<L> {
     }
 
     fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
-        let mut load =
-            if L::GOES_BEYOND_FIGURE_2 { clients::random_workload(nodes, draws) } else { key_value::drawn(draws) };
+        let mut load = if L::GOES_BEYOND_FIGURE_2 {
+            clients::random_workload(nodes, draws)
+        } else {
+            key_value::drawn(draws)
+        };
         // No lab is about transfers of the leadership.
         load.remove("transfers");
         load
@@ -176,7 +179,10 @@ impl<L: Lab> Simulated for Raft<L> {
                     voters.split_whitespace().map(|it| it.trim_start_matches('n').parse().ok().map(NodeId));
                 Some(Request::ChangeMembers { voters: voters.collect::<Option<_>>()?, learners: Vec::new() })
             });
-        change.map_or_else(|| short::parse_request(text).map(Into::into).map_err(|examples| examples + more), Ok)
+        change.map_or_else(
+            || short::parse_request(text).map(Into::into).map_err(|examples| examples + more),
+            Ok,
+        )
     }
 
     fn format_request(request: &Request<Command>) -> String {

@@ -16,7 +16,7 @@ use crate::{
 
 /// A store that begins empty, at revision 1. A lease ends only when it is revoked.
 ///
-/// A request that failed has no response, and may have answered_revisions effect at any time after its call.
+/// A request that failed has no response, and may have taken effect at any time after its call.
 /// A run has hundreds of them, which is too many to try everywhere. So the model first collects what the
 /// responses say about each revision, and lets an unanswered request create a revision only if that agrees
 /// with them. The steps that this prunes are part of no linearization.
@@ -79,20 +79,25 @@ const NO_LIMIT: usize = 0;
 type Keys = BTreeMap<Arc<str>, (Arc<Entry>, i64)>;
 
 /// What is needed to undo one put or delete.
-struct UndoRecord {
+struct UndoRecord<'a> {
     /// The revision that made the change.
     revision: i64,
-    /// The key's entry before the change. Its version is [`ABSENT_VERSION`] if the key did not exist.
-    previous: Entry,
+    key: &'a Arc<str>,
+    // The other fields are the key's entry before the change.
+    value: &'a str,
+    hash: u32,
+    mod_revision: i64,
+    /// This is [`ABSENT_VERSION`] if the key did not exist.
+    version: i64,
 }
 
-impl UndoRecord {
+impl<'a> UndoRecord<'a> {
     /// A [`Chain`] holds only [`Value`]s, so a record is stored as this many consecutive ones.
     const VALUES: usize = 6;
 
     /// Returns `log` with the record of a change to `key` appended.
     fn append(log: &Chain, revision: i64, key: &str, previous: &Entry) -> Chain {
-        let values: [Value; Self::VALUES] = [
+        let values: [Value; UndoRecord::VALUES] = [
             previous.version.into(),
             previous.mod_revision.into(),
             previous.value.hash.into(),
@@ -104,7 +109,7 @@ impl UndoRecord {
     }
 
     /// Reads the next record from a log's values, which come newest first. Returns `None` at their end.
-    fn read<'a>(values: &mut impl Iterator<Item = &'a Value>) -> Option<UndoRecord> {
+    fn read(values: &mut impl Iterator<Item = &'a Value>) -> Option<Self> {
         use Value::{Number, Text};
         let [
             Some(&Number(revision)),
@@ -118,8 +123,12 @@ impl UndoRecord {
             return None;
         };
 
-        let value = Content { value: value.to_string(), hash: hash as u32 };
-        Some(UndoRecord { revision, previous: Entry { key: key.to_string(), value, mod_revision, version } })
+        Some(UndoRecord { revision, key, value, hash: hash as u32, mod_revision, version })
+    }
+
+    fn previous_entry(&self) -> Entry {
+        let value = Content { value: self.value.to_owned(), hash: self.hash };
+        Entry { key: self.key.to_string(), value, mod_revision: self.mod_revision, version: self.version }
     }
 }
 
@@ -249,14 +258,14 @@ impl Store {
     fn keys_at(&self, past: i64) -> Keys {
         let mut keys = Keys::clone(&self.keys);
         let mut values = self.changes.iter_from_last();
-        while let Some(UndoRecord { revision, previous }) = UndoRecord::read(&mut values)
-            && revision > past
+        while let Some(record) = UndoRecord::read(&mut values)
+            && record.revision > past
         {
-            if previous.version == ABSENT_VERSION {
-                keys.remove(previous.key.as_str());
+            if record.version == ABSENT_VERSION {
+                keys.remove(record.key);
             } else {
                 // Reads do not return leases, so the log does not keep them.
-                keys.insert(previous.key.as_str().into(), (previous.into(), NO_LEASE));
+                keys.insert(record.key.clone(), (record.previous_entry().into(), NO_LEASE));
             }
         }
         keys
