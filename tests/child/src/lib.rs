@@ -37,9 +37,10 @@ const NOT_INHERITED: &[&str] = &[
     "NO_COLOR",
     "CLICOLOR",
     "CARGO_TERM_",
-    // The build script of `ring` watches these two, so a child `cargo` would compile it again.
+    // The build script of `ring` watches these three, so a child `cargo` would compile it again.
     "CARGO_PKG_",
     "CARGO_MANIFEST_",
+    "OUT_DIR",
     "COLUMNS",
     "LINES",
     "BASH_ENV",
