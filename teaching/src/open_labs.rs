@@ -297,24 +297,26 @@ impl<'a> Grader<'a> {
                 )?;
             }
         }
-        // An edit that no longer fits the solution is found here, because CI does not run `mutate`.
-        self.mutants().map(|_| holds)
+
+        // `check` does not grade the mutants, but it tells an instructor of one that no longer fits.
+        mutants::read(self.checkout, lab)?;
+        Ok(holds)
     }
 
-    /// Returns the Python solution with the edits of the mistake or mutant of this name.
-    fn edited_sources(&self, name: &str, edits: &[(String, String)]) -> Result<Sources> {
-        let mut sources = Language::Python.solution(self.checkout, self.lab)?.unwrap_or_default();
-        for (replace, by) in edits {
-            sources.edit(replace, by).map_err(|why| self.lab.wrong(format!("{name}: {why}")))?;
-        }
-        Ok(sources)
-    }
-
-    /// Builds those sources, and returns the command that starts a node.
+    /// Builds the Python solution with these edits, and returns the command that starts a node.
     fn edited(&self, name: &str, edits: &[(String, String)]) -> Result<Vec<OsString>> {
-        let built = self.build(Language::Python, self.edited_sources(name, edits)?)?;
+        let built = self.build(Language::Python, edited_sources(self.checkout, self.lab, name, edits)?)?;
         built.map_err(|why| self.lab.wrong(format!("{name}: {why}")))
     }
+}
+
+/// Returns the Python solution with the edits of the mistake or mutant of this name.
+fn edited_sources(checkout: &Checkout, lab: &Lab, name: &str, edits: &[(String, String)]) -> Result<Sources> {
+    let mut sources = Language::Python.solution(checkout, lab)?.unwrap_or_default();
+    for (replace, by) in edits {
+        sources.edit(replace, by).map_err(|why| lab.wrong(format!("{name}: {why}")))?;
+    }
+    Ok(sources)
 }
 
 /// The judge's feedback has this if a node exited. It is a copy, so that `cargo lab` need not compile the
@@ -329,6 +331,23 @@ fn is_a_crash(feedback: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Only the scheduled CI grades the open labs, so this test finds a stale quotation sooner.
+    #[test]
+    fn every_mistake_and_mutant_fits_its_solution() -> Result {
+        let checkout = Checkout::open(None)?;
+        for name in ["open-broadcast", "open-raft", "open-shards"] {
+            let lab = checkout.lab(name)?;
+            for mistake in &lab.mistakes {
+                let edit = (mistake.replace.clone(), mistake.by.clone());
+                edited_sources(&checkout, &lab, &mistake.name, &[edit])?;
+            }
+
+            let (mutants, _) = mutants::read(&checkout, &lab)?;
+            assert!(!mutants.is_empty(), "{name} has no mutants");
+        }
+        Ok(())
+    }
 
     #[test]
     fn a_crash_is_recognised_by_the_text_that_the_judge_prints() {

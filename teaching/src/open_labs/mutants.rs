@@ -5,8 +5,8 @@
 //! equivalent one must keep all points.
 use serde::Deserialize;
 
-use super::{FOLDER, Grader, is_a_crash};
-use crate::{Error, Mutation, Part, Result};
+use super::{FOLDER, Grader, edited_sources, is_a_crash};
+use crate::{Checkout, Error, Lab, Mutation, Part, Result};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -26,32 +26,36 @@ pub(super) struct Mutant {
     equivalent: Option<String>,
 }
 
-impl Grader<'_> {
-    /// Reads the mutants, and checks that they fit the solution. Returns them with the parts in the order in
-    /// which they are tried.
-    pub(super) fn mutants(&self) -> Result<(Vec<Mutant>, Vec<&Part>)> {
-        let path = format!("{FOLDER}/{}/mutants.toml", self.lab.name);
-        // An instructor's own lab need not have mutants.
-        if !self.checkout.root().join(&path).exists() {
-            return Ok(Default::default());
-        }
-        let wrong = |why: String| Error::Usage(format!("{path}: {why}"));
-        let List { order, mutant: mutants } =
-            toml::from_str(&self.checkout.read(&path)?).map_err(|why| wrong(why.to_string()))?;
-        let mut parts: Vec<&Part> = self.lab.parts.iter().collect();
-        if let Some(name) = order.iter().find(|name| parts.iter().all(|part| part.name != **name)) {
-            return Err(wrong(format!("`order` has {name}, which is not a part of this lab")));
-        }
-        parts.sort_by_key(|part| order.iter().position(|name| *name == part.name).unwrap_or(order.len()));
-        mutants.iter().try_for_each(|it| self.edited_sources(&it.name, &it.edits).map(drop))?;
-        Ok((mutants, parts))
+/// Reads the mutants, and checks that they fit the solution. Returns them with the parts in the order in
+/// which they are tried.
+pub(super) fn read<'a>(checkout: &Checkout, lab: &'a Lab) -> Result<(Vec<Mutant>, Vec<&'a Part>)> {
+    let path = format!("{FOLDER}/{}/mutants.toml", lab.name);
+    // An instructor's own lab need not have mutants.
+    if !checkout.root().join(&path).exists() {
+        return Ok(Default::default());
     }
+    let wrong = |why: String| Error::Usage(format!("{path}: {why}"));
+    let List { order, mutant: mutants } =
+        toml::from_str(&checkout.read(&path)?).map_err(|why| wrong(why.to_string()))?;
 
+    let mut parts: Vec<&Part> = lab.parts.iter().collect();
+    if let Some(name) = order.iter().find(|name| parts.iter().all(|part| part.name != **name)) {
+        return Err(wrong(format!("`order` has {name}, which is not a part of this lab")));
+    }
+    parts.sort_by_key(|part| order.iter().position(|name| *name == part.name).unwrap_or(order.len()));
+
+    for mutant in &mutants {
+        edited_sources(checkout, lab, &mutant.name, &mutant.edits)?;
+    }
+    Ok((mutants, parts))
+}
+
+impl Grader<'_> {
     /// Returns whether each mutant is caught or listed as equivalent. `print` gets the findings, and a line
     /// with the counts.
     pub(crate) fn mutate(&self, how: Mutation, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
         let lab = &self.lab.name;
-        let (mutants, parts) = self.mutants()?;
+        let (mutants, parts) = read(self.checkout, self.lab)?;
         let seeds = if how.uses_seeds { self.options.first_seeds() } else { vec![0] };
         let first_loss = |name: &str, edits, seeds: &[u64]| -> Result<Option<(&str, String)>> {
             let program = self.edited(name, edits)?;
