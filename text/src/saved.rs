@@ -7,8 +7,8 @@
 //! An edit whose author knew all of the history before it is written by index, such as "three characters at
 //! 17". Loading the text carries it out again. All other edits are written with the names of the characters.
 //!
-//! The history is stored in three columns: a header for each run of edits, the indexes, each as its
-//! difference from the expected one, and the edits by name.
+//! The history is stored in three columns: a header for each run of edits, the indexes (each as its
+//! difference from the expected one), and the edits by name.
 use std::{
     collections::BTreeMap,
     io::{Read, Write},

@@ -178,6 +178,7 @@ impl<T: Replicated> Run<T> {
         self.judge(now, &T::words(change))
     }
 
+    /// Merges into a replica the state that an earlier step produced.
     fn join(&mut self, replica: Replica, step: usize) -> Done {
         let (mut now, other) = (self.latest(replica), &self.moments[step - 1]);
         now.state.merge(&other.state);

@@ -2,7 +2,7 @@
 //! short and searches small.
 use crate::Random;
 
-/// Keeps a fixed number of keys in use, and replaces each by a new one after its last write.
+/// Keeps a fixed number of keys in use, and replaces each by a new one after `max_uses` counted uses.
 pub(super) struct Keys {
     active: Vec<ActiveKey>,
     next: u64,

@@ -9,7 +9,6 @@ pub(crate) const PRECONDITION_FAILED: u64 = 22;
 pub(crate) const TXN_CONFLICT: u64 = 30;
 
 // These errors are indefinite: the request may have taken effect.
-/// Only this code, `CRASH` and `USER_DEFINED` leave open whether a request took effect.
 pub(crate) const TIMEOUT: u64 = 0;
 pub(crate) const CRASH: u64 = 13;
 pub(crate) const USER_DEFINED: u64 = 1000;
