@@ -117,7 +117,7 @@ impl Host {
     }
 }
 
-/// What is on its way to the servers, and to the client.
+/// The inputs in flight to the servers, and the answers in flight to the client.
 #[derive(Default)]
 struct Network {
     inputs: VecDeque<(NodeId, Input<Raft<Text>>)>,

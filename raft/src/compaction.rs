@@ -1,5 +1,5 @@
-//! Compacts the log at an operator's request. Otherwise deleted values would stay on the disk until later
-//! writes outweigh them.
+//! Compacts the log at an operator's request. Otherwise deleted values would stay on the disk until enough
+//! later writes make the next snapshot due.
 use synod_protocol::{Caller, Effects, StateMachine};
 
 use crate::{Denial, Index, Members, RaftEvent, Response, Server, node::Role};
@@ -14,6 +14,7 @@ pub(crate) struct Compaction {
 impl<S: StateMachine> Server<S> {
     pub(crate) fn on_compact_log(&mut self, from: Caller, up_to: Index, out: &mut Effects<Self>) {
         let compaction = Compaction { caller: from, up_to: up_to.min(self.last_applied) };
+        // Only one request can wait. The caller of an earlier one is told to retry.
         if let Some(earlier) = self.compaction.replace(compaction)
             && earlier.caller != from
         {
@@ -21,7 +22,7 @@ impl<S: StateMachine> Server<S> {
         }
 
         // A leader may have kept entries before its snapshot for a follower. Only a later snapshot drops
-        // them, which needs a later entry.
+        // them, and that needs a new entry. So the leader appends one that repeats the current members.
         if let Role::Leader(leadership) = &self.role
             && leadership.change.is_none()
             && self.log().base() < compaction.up_to
@@ -34,7 +35,7 @@ impl<S: StateMachine> Server<S> {
         self.plan_snapshot(out);
     }
 
-    /// Returns the last entry that an operator wants to have dropped, or 0.
+    /// Returns the index up to which an operator has requested compaction, or 0.
     pub(crate) fn requested_base(&self) -> Index {
         self.compaction.map_or(Index::ZERO, |compaction| compaction.up_to)
     }
@@ -46,7 +47,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Gives up the request too, because another snapshot of the same state would fail again.
+    /// Reports a failed snapshot. A waiting compaction request is denied, because another snapshot of the
+    /// same state would fail again.
     pub(crate) fn fail_snapshot(&mut self, index: Index, out: &mut Effects<Self>) {
         out.note(RaftEvent::SnapshotFailed { index });
         if let Some(compaction) = self.compaction.take() {

@@ -33,6 +33,8 @@ impl<S: StateMachine> Replica for Server<S> {
 impl<S: StateMachine> HostedReplica for Server<S> {
     fn progress(&self) -> Progress {
         let term = self.current_term();
+        // A new leader may lack committed writes in its state until it has applied an entry of its own term.
+        // Until then it reports no leader.
         let is_catching_up = self.is_leader() && self.log().term(self.last_applied) != Some(term);
         let leader = if is_catching_up { None } else { self.leader() };
         Progress {

@@ -1,4 +1,5 @@
-//! Keeps a replaced disk from counting, if its machine boots again beside the replacement (`rejoin.rs`).
+//! Fences off a replaced disk, so that it counts in no quorum if its machine boots again beside the
+//! replacement (`rejoin.rs`).
 //!
 //! The entry that admits a disk names it in the [`Members`](crate::Members). As with any members, a server
 //! goes by the latest ones in its log, committed or not. It counts no vote, acknowledgement or lease grant of
@@ -30,14 +31,14 @@ impl<S: StateMachine> Server<S> {
         self.members.disk(self.id).supersedes(self.disk)
     }
 
-    /// Returns whether the log has yet to name this disk. That is also so if a leader of an earlier release
-    /// has admitted it.
+    /// Returns whether this is a replacement disk that the log does not record yet. This includes a disk that
+    /// a leader of an earlier release has admitted without recording it.
     pub(crate) fn is_unnamed(&self, server: NodeId, disk: DiskId) -> bool {
         let named = self.members.disk(server);
         disk.number > 0 && disk > named && !named.supersedes(disk)
     }
 
-    /// Returns an entry after which the log names this disk.
+    /// Returns the entry that admits this disk: members that record it, or a no-op if they already do.
     pub(crate) fn entry_naming(&self, server: NodeId, disk: DiskId) -> Payload<S::Command> {
         if self.is_unnamed(server, disk) {
             Payload::Members(Arc::new(self.members.with_disk(server, disk)))
@@ -46,9 +47,9 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Returns whether a quorum answers without this server, and without those whose admissions are not
-    /// committed. Otherwise its admission might never commit, and would only shut out an old disk that may
-    /// still save the cluster.
+    /// Returns whether the leader hears from a quorum that includes neither `server` nor any server whose
+    /// admission is uncommitted. Otherwise the admission of `server` might never commit, and would only fence
+    /// off an old disk that may still save the cluster.
     pub(crate) fn can_commit_without(&self, server: NodeId) -> bool {
         let Role::Leader(leadership) = &self.role else { return false };
         let answers = |voter| leadership.followers.get(voter).is_some_and(|progress| progress.heard);

@@ -55,7 +55,7 @@ pub trait AsServer<S: StateMachine>:
     fn server(&self) -> &Server<S>;
     /// Returns the command in a request, if it is one.
     fn command(request: &Self::Request) -> Option<&S::Command>;
-    /// Returns the part of a view that Figure 2 has.
+    /// Reduces a view to the state of Figure 2.
     fn basic_view(view: &Self::View) -> View;
 }
 

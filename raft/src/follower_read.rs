@@ -49,8 +49,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Answers a read that the leader may answer now: its own with the result, and a follower's with the
-    /// commit index.
+    /// Answers a read that a quorum or the lease has confirmed. The leader's own client gets the result, and
+    /// a follower that forwarded the read gets the commit index.
     pub(crate) fn answer_read(&self, caller: Caller, command: &S::Command, out: &mut Effects<Self>) {
         if self.settings.follower_reads && caller.via != self.id {
             let command = Shared::new(command.clone());
@@ -76,6 +76,7 @@ impl<S: StateMachine> Server<S> {
         if caller.via != self.id || !S::is_read_only(command) {
             return out.note(RaftEvent::IgnoredNonsense { from });
         }
+        // The sender is no longer this follower's leader, so the client has to retry.
         if term != self.current_term() || self.leader() != Some(from) {
             return out.redirect(caller, self.leader());
         }

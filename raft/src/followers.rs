@@ -85,7 +85,7 @@ impl Renamed for Followers {
 
 /// The leader's knowledge of one follower's log.
 ///
-/// 1. `match_index < next_index`: nothing that is known to be there is sent again.
+/// 1. `match_index < next_index`: no acknowledged entry is sent again.
 /// 2. `match_index` never decreases within a term: a late reply does not lower it. Only a lost disk does.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Progress {
@@ -100,7 +100,8 @@ pub(crate) struct Progress {
     /// The last index and the bytes of each AppendEntries with entries that was not answered yet, in
     /// ascending order.
     pub(crate) in_flight: VecDeque<(Index, usize)>,
-    /// A heartbeat interval began with something in flight, and nothing was acknowledged since.
+    /// Whether entries or a probe were outstanding at the last heartbeat, and the follower has acknowledged
+    /// nothing since.
     pub(crate) stalled: bool,
     /// Whether the follower has replied since the last quorum check.
     pub(crate) heard: bool,

@@ -17,7 +17,8 @@ impl<S: StateMachine> Server<S> {
         let Role::Leader(leadership) = &self.role else { return };
         let followers = leadership.followers.len();
 
-        // The only server may get no message at which it could store a shorter pledge.
+        // A changed pledge length is normally stored when a message arrives (`lease.rs`). The server of a
+        // one-node cluster may receive none, so the heartbeat stores it too.
         self.store_pledge(out);
         // With leases, the replies to these heartbeats may also renew the leader's lease.
         self.ask_for_lease(out);
@@ -32,16 +33,17 @@ impl<S: StateMachine> Server<S> {
 
         // The leader learns of its own fsyncs by a message to itself, which may need a retry too.
         self.ask_own_disk_again(out);
-        // The only voter confirms its round by itself.
+        // A sole voter is a quorum by itself, so its round is confirmed without any reply.
         self.answer_reads(out);
     }
 
     /// "If followers crash or run slowly, or if network packets are lost, the leader retries AppendEntries
     /// RPCs indefinitely" (§5.3).
     ///
-    /// A probe is repeated once. Any other retry carries no entries: it follows the last one that was sent,
-    /// and so asks whether that arrived. Entries go out again to a follower that says it lacks them, and not
-    /// to one that is down, slow, or behind a narrow link.
+    /// A probe is retransmitted once with its entries. Any other retry is an empty AppendEntries whose
+    /// prevLogIndex is the last entry sent, so the reply shows whether that entry arrived. Entries are thus
+    /// retransmitted to a follower that reports them missing, and not to one that is down, slow, or short of
+    /// bandwidth.
     pub(crate) fn heartbeat_to(&mut self, follower: NodeId, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(follower) else { return };
@@ -64,6 +66,8 @@ impl<S: StateMachine> Server<S> {
         }
         let probe_position = if repeats_probe { leadership.followers.place_of(follower) } else { None };
 
+        // A probe or a retry also serves as a heartbeat. With early sends the follower gets a bare heartbeat
+        // anyway, because the reply to that waits for no fsync.
         if self.settings.send_early || !is_in_doubt {
             self.send_heartbeat(follower, matched, out);
         }
@@ -94,11 +98,13 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Sends a heartbeat that follows `previous`, which the follower is believed to have.
+    /// Sends a heartbeat to a follower that is believed to have the log up to `previous`.
     ///
     /// Spec: RaftEarly!SendBareHeartbeat · §5.2
     fn send_heartbeat(&self, follower: NodeId, previous: Index, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
+        // An empty AppendEntries needs the term at `previous`, which a compacted log no longer has. A bare
+        // heartbeat serves in that case too.
         if self.settings.send_early || previous < self.log().base() {
             let committed = self.log().up_to(previous.min(self.commit_index));
             let round = self.round_to_send(leadership.reads.round());
@@ -108,8 +114,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// The reply says that this server has voted in no later term. That is true of its disk too, which is
-    /// never ahead of its memory.
+    /// Handles a heartbeat. The reply need not wait for an fsync: it says only that this server has voted in
+    /// no later term, which also holds for its disk, because the disk is never ahead of memory.
     ///
     /// Spec: RaftEarly!HandleHeartbeat · §5.2
     pub(crate) fn on_heartbeat(
@@ -144,6 +150,7 @@ impl<S: StateMachine> Server<S> {
         }
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(from) else { return };
+        // A reply for a round that has not begun would confirm future reads.
         if round > leadership.reads.round() {
             return out.note(RaftEvent::IgnoredNonsense { from });
         }

@@ -43,15 +43,15 @@ pub(crate) struct Sending {
     pub(crate) snapshot: Snapshot,
     /// Where the last chunk ended.
     pub(crate) sent: usize,
-    /// A heartbeat has asked about that chunk. Only then is a chunk sent again, so that repeated answers do
-    /// not multiply chunks.
+    /// Whether a heartbeat has asked for the follower's progress since that chunk was sent. Only then is a
+    /// chunk retransmitted, so that duplicate replies do not multiply chunks.
     pub(crate) is_in_doubt: bool,
 }
 
 /// The leader's side.
 impl<S: StateMachine> Server<S> {
-    /// Asks how much of the snapshot the follower has. A snapshot that the log no longer continues is given
-    /// up for the latest.
+    /// Asks how much of the snapshot the follower has. If the log has been compacted past the snapshot in
+    /// transfer, the transfer restarts with the latest one.
     pub(crate) fn ask_about_snapshot(&mut self, follower: NodeId, out: &mut Effects<Self>) {
         let (term, log) = (self.current_term(), &self.persistent.log);
         let Role::Leader(leadership) = &mut self.role else { return };

@@ -19,8 +19,8 @@ use crate::{
     symmetry::all_renamed,
 };
 
-/// A snapshot in pieces costs no encoding, so it is due when the log outweighs a quarter of it. That bounds
-/// the log's memory.
+/// Taking a snapshot in pieces needs no encoding, so one is already due when the log exceeds a quarter of the
+/// snapshot's size. This bounds the log's memory.
 const SNAPSHOT_RATE: usize = 4;
 
 /// The approximate size of a session in a snapshot.

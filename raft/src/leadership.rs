@@ -21,7 +21,8 @@ pub(crate) struct Leadership<C> {
     pub(crate) uncommitted_bytes: usize,
     pub(crate) reads: Reads<C>,
     pub(crate) lease: Lease,
-    /// Whether another server voted for this leader, so that it was not the only voter.
+    /// Whether this leader needed another server's vote. Such a vote proves that its term is durable (see
+    /// `send_as_leader`).
     pub(crate) was_voted_for: bool,
     /// How much of the leader's own log is known to be durable.
     pub(crate) own_disk: OwnDisk,

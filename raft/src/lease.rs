@@ -3,9 +3,9 @@
 //!
 //! 1. A follower that hears from the leader pledges not to vote, even for itself, during its shortest
 //!    election timeout.
-//! 2. Its reply *grants* the leader that time, less what two clocks can drift apart by the greater of the
-//!    bounds that the two state. It has pledged *after the round began*, so the grant counts from the
-//!    beginning of the round, however long the reply took.
+//! 2. Its reply *grants* the leader that time, minus an allowance for clock drift that uses the greater of
+//!    the two servers' configured bounds. The follower has pledged *after the round began*, so the grant
+//!    counts from the beginning of the round, however long the reply took.
 //! 3. The leader holds a lease while the grants of a quorum of its latest members last, and no longer than
 //!    its own settings allow. It needs no grant of its own, because it steps down before it votes.
 //! 4. A server that boots does not know when it last pledged, and pledges again. Its settings may have
@@ -29,14 +29,14 @@ pub(crate) struct VotePledge {
     /// A leader's lease may depend on this server until this time. Without a pledge, the server needs no
     /// clock.
     until: Option<Time>,
-    /// Whether the disk is known to have a length that covers the pledges of the current settings.
+    /// Whether the pledge length on disk is known to be at least that of the current settings.
     is_durable: bool,
 }
 
-/// A server stores the length of its pledges on its disk.
+/// The length of a server's pledges, stored on disk so that a restart can honour them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct StoredPledge {
-    /// No pledge that was granted has more time left than this.
+    /// An upper bound on the remaining time of every pledge that was granted.
     pub(crate) length: Duration,
     /// Counts the changes of the length.
     pub(crate) version: u32,
@@ -61,8 +61,8 @@ pub(crate) struct Lease {
     is_renounced: bool,
 }
 
-/// Returns how long a pledge surely lasts on the leader's clock, which may be too slow while the follower's
-/// is too fast.
+/// Returns the minimum duration of a pledge on the leader's clock. In the worst case, that clock is slow by
+/// `drift_ppm` and the follower's is fast by as much.
 pub(crate) fn less_drift(pledge: Duration, drift_ppm: u32) -> Duration {
     const MILLION: u32 = 1_000_000;
     let drift = drift_ppm.min(MILLION);
@@ -71,7 +71,7 @@ pub(crate) fn less_drift(pledge: Duration, drift_ppm: u32) -> Duration {
 
 /// The follower's side.
 impl<S: StateMachine> Server<S> {
-    /// Binds a server that boots for as long as any pledge from before may last.
+    /// At boot, pledges again for the stored length, which covers any pledge from before the restart.
     pub(crate) fn resume_pledge(&mut self, out: &mut Effects<Self>) {
         let stored = self.log().pledge().length;
         self.pledge.is_durable = stored >= self.pledge_length();
@@ -87,8 +87,8 @@ impl<S: StateMachine> Server<S> {
     fn pledge_for(&mut self, length: Duration, out: &mut Effects<Self>) {
         if !length.is_zero() {
             let now = out.now();
-            // An earlier pledge may end later. It never has more left than the stored length, even if the
-            // clock was set back.
+            // A new pledge must not shorten an earlier one. The earlier one is capped at the stored length,
+            // in case the clock was set back.
             let earlier = self.pledge.until.min(Some(now.after(self.log().pledge().length)));
             self.pledge.until = earlier.max(Some(now.after(length)));
         }
@@ -124,8 +124,8 @@ impl<S: StateMachine> Server<S> {
         !candidacy.is_successor && self.is_bound_by_lease(out)
     }
 
-    /// Stores the length of the pledge if it is new. A shorter one has to wait until it covers what is left
-    /// of the earlier pledges.
+    /// Stores the configured pledge length if it has changed. A shorter length is stored only once it covers
+    /// the remaining time of earlier pledges, because a restart waits only for the stored length.
     pub(crate) fn store_pledge(&mut self, out: &mut Effects<Self>) {
         let Some(until) = self.pledge.until else { return };
         let length = self.pledge_length();
@@ -155,7 +155,8 @@ impl<S: StateMachine> Server<S> {
         Round { number, lease: Some(Terms::Granted(length)) }
     }
 
-    /// A message from before a crash may be about another length, and then it shows nothing.
+    /// Marks the pledge length as durable. A message from before a crash may refer to another version of the
+    /// length, and is then ignored.
     pub(crate) fn on_pledge_stored(&mut self, stored: PledgeId) {
         self.pledge.is_durable |= stored == self.pledge_id();
     }

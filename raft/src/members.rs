@@ -101,7 +101,7 @@ impl Members {
         &self.addresses.0
     }
 
-    /// Returns the disk that stands for this server. No vote or acknowledgement of an earlier one counts.
+    /// Returns the latest admitted disk of this server. No vote or acknowledgement of an earlier one counts.
     pub fn disk(&self, server: NodeId) -> DiskId {
         self.disks().iter().find(|(node, _)| *node == server).map_or(DiskId::new(0), |(_, disk)| *disk)
     }
@@ -128,6 +128,7 @@ impl Members {
     /// change. `None` stands for the first members.
     pub(crate) fn is_admission(&self, previous: Option<&Members>) -> bool {
         match previous {
+            // A change records its call, and an admission records a disk.
             None => !self.disks().is_empty() && self.calls.is_empty(),
             Some(previous) => {
                 self.disks != previous.disks
@@ -200,13 +201,13 @@ impl Members {
         self.calls.iter().any(|(client, number)| *client == call.client && *number >= call.number)
     }
 
-    /// Returns whether this very call led to these members.
+    /// Returns whether this call is the latest one that changed the members.
     pub(crate) fn stem_from(&self, call: Caller) -> bool {
         self.calls.last() == Some(&(call.client, call.number))
     }
 
-    /// Returns whether a correct leader could have created them: there is a voter, and no server is listed
-    /// twice.
+    /// Returns whether a correct leader could have created these members: there is a voter, and the new and
+    /// the outgoing voters are each sorted and free of duplicates.
     pub(crate) fn is_well_formed(&self) -> bool {
         !self.voters.is_empty()
             && [&self.voters, &self.outgoing].iter().all(|list| list.is_sorted_by(|a, b| a < b))

@@ -58,6 +58,7 @@ impl<S: StateMachine> Server<S> {
     /// count.
     pub(crate) fn may_campaign(&self) -> bool {
         let changed_at = self.log().last_change();
+        // The latest change is uncommitted, and this server was a voter before it.
         let is_leaving =
             changed_at > self.commit_index && self.members_at(changed_at.previous()).votes(self.id);
         (self.members.votes(self.id) || is_leaving) && self.has_joined() && !self.is_replaced()
@@ -102,6 +103,7 @@ impl<S: StateMachine> Server<S> {
             Some(Change::InLog { caller }) if self.members.stem_from(from) => *caller = Some(from),
             _ if self.members.includes_call(from) => out.reply(from, Response::MembersChanged),
             Some(Change::CatchingUp { caller, .. }) if *caller == from => {}
+            // A retry of a cancelled call must not begin the change again.
             _ if self.cancelled == Some((from.client, from.number)) => {
                 self.deny(from, Denial::Cancelled, out)
             }
@@ -260,7 +262,8 @@ impl<S: StateMachine> Server<S> {
             out.reply(caller, Response::MembersChanged);
         }
 
-        // Removed servers get no further message. This one tells them that they need not stand for election.
+        // Removed servers get no further message after this one. It tells them that their removal is
+        // committed, so that they do not campaign.
         self.announce_commit(out);
         self.end_change();
 
@@ -292,7 +295,8 @@ impl<S: StateMachine> Server<S> {
     pub(crate) fn on_catch_up_timeout(&mut self, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         let Some(Change::CatchingUp { caller, .. }) = leadership.change else { return };
-        // Without a laggard the change waits for a commit, and a new voter may still fail before that.
+        // If all new voters have caught up, the change only waits for a commit. One of them may still fail
+        // before that, so the timeout restarts.
         let Some(laggard) = self.laggard() else { return self.arm_catch_up_timeout(out) };
         self.deny(caller, Denial::NotCaughtUp(laggard), out);
         self.end_change();

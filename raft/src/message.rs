@@ -29,32 +29,33 @@ pub enum Body<C> {
     /// "Would you vote for me?" (dissertation §9.6). The request begins no new term. This is the sender's
     /// first campaign in its term.
     PreVote(LastLog),
-    /// The term and the campaign tie this to its request. Both can repeat after a crash or a lost disk. A
-    /// late yes can then start an election, which is never unsafe.
+    /// The reply to a pre-vote, matched to its request by term and campaign. Both can repeat after a crash or
+    /// a lost disk. A stale grant can then start an election, which is never unsafe.
     PreVoteReply {
         /// Whether the voter would grant its vote (dissertation §9.6).
         granted: bool,
     },
     /// Invoked by candidates to gather votes (§5.2).
     RequestVote(LastLog),
-    /// The term ties a vote to its request. RequestVote is never sent early, so it leaves only when its term
-    /// is durable, and its sender does not campaign in that term again with the same disk. With another disk
-    /// it may: see [`Body::RequestVoteWithDisk`].
+    /// A vote, matched to its request by the term. RequestVote is never sent early, so it leaves only when
+    /// its term is durable, and its sender does not campaign in that term again with the same disk. With
+    /// another disk it may: see [`Body::RequestVoteWithDisk`].
     RequestVoteReply {
         /// Whether the answer is yes: voteGranted in Figure 2.
         granted: bool,
     },
     /// Invoked by the leader to replicate log entries (§5.3); also used as heartbeat (§5.2).
     AppendEntries(AppendEntries<C>),
-    /// The term ties this to a leadership, and the index and the round to a request in it. Only one
-    /// leadership of a term is ever heard of: a leader sends nothing before its term is durable, and does not
-    /// lead it again with a new disk (`rejoin.rs`).
+    /// The reply to AppendEntries. The term identifies the leadership, and the index and the round identify
+    /// the request. Other servers never see two leaderships of one term: a leader sends nothing before its
+    /// term is durable, and does not lead it again with a new disk (`rejoin.rs`).
     ///
     /// The reply waits for the follower's disk. If that disk is lost later, the acknowledgement still counts,
     /// because the follower's floor then comes after every entry that it acknowledged.
     ///
-    /// The index also ties it to a change of members. A new voter that may have replied to this leader before
-    /// has to acknowledge an entry that was appended after the change was asked for (`membership.rs`).
+    /// The index also shows whether a reply is recent enough for a change of members. A new voter that may
+    /// have replied to this leader before has to acknowledge an entry that was appended after the change was
+    /// asked for (`membership.rs`).
     AppendEntriesReply {
         /// Echoes the round of the request.
         round: u64,
@@ -69,7 +70,7 @@ pub enum Body<C> {
         /// The end of the candidate's log, for the up-to-date check (§5.4.1).
         last_log: LastLog,
     },
-    /// The answer to [`Body::PreVoteAgain`]. The term and the campaign tie it to its request, as for
+    /// The answer to [`Body::PreVoteAgain`]. It is matched to its request by term and campaign, as is
     /// [`Body::PreVoteReply`].
     #[message(kind = "PreVoteReply")]
     PreVoteAgainReply {
@@ -85,8 +86,8 @@ pub enum Body<C> {
         /// Counts the leader's rounds of confirming its leadership.
         round: u64,
     },
-    /// The answer to a heartbeat, which confirms reads and leases. The term and the round tie it to its
-    /// request.
+    /// The answer to a heartbeat, which confirms reads and leases. It is matched to its request by term and
+    /// round.
     ///
     /// The reply only says that its sender has voted in no later term. A crash cannot make that false, so the
     /// reply may leave before its term is durable. A lost disk could hide such a vote. But if that vote has
@@ -99,8 +100,9 @@ pub enum Body<C> {
         /// Echoes the round of the request.
         round: u64,
     },
-    /// A leader sends this to itself. When it arrives, the leader's log is durable up to here. It may arrive
-    /// after a crash, and then its term is one that the server does not lead again.
+    /// A leader sends this message to itself, and its arrival shows that the leader's log is durable up to
+    /// `index`. A copy that arrives after a crash is harmless, because the server does not lead that term
+    /// again.
     ///
     /// With leases, a follower sends itself one of term 0, to learn that the length of its pledge is durable.
     Stored {
@@ -122,9 +124,9 @@ pub enum Body<C> {
         /// The offset at which the leader should go on.
         received: usize,
     },
-    /// The leader names the receiver as its successor (dissertation §3.10). It counts in its own term,
-    /// however late or often it comes. That is as safe as an early timeout, because its sender uses no lease
-    /// for the rest of the term.
+    /// The leader names the receiver as its successor (dissertation §3.10). The message is valid throughout
+    /// its term, even if it is delayed or duplicated. This is as safe as an early timeout, because its sender
+    /// uses no lease for the rest of the term.
     TimeoutNow,
     /// The successor's [`Body::RequestVote`]. No lease binds its voters.
     #[message(kind = "RequestVote")]
@@ -136,8 +138,8 @@ pub enum Body<C> {
         /// The read-only command, which the reply brings back to the follower.
         command: Shared<C>,
     },
-    /// The call ties this to its request. A client never uses a number twice, so the index is from after the
-    /// call began, whatever the follower has forgotten since.
+    /// The leader's read index, matched to its request by the call. A client never reuses a call number, so
+    /// the index was taken after the call began, even if the follower has restarted since.
     ReadIndexReply {
         /// The call to answer.
         caller: Caller,
@@ -153,9 +155,9 @@ pub enum Body<C> {
     },
     /// The leader has committed the entry `floor` of its term since it heard of that disk.
     ///
-    /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it is given when the
-    /// disk is replaced. Each new disk of a server must have a higher number, because a leader takes a `Join`
-    /// with a lower one for a late message.
+    /// The disk number matches this reply to a [`Body::Join`]. A crash cannot make that number repeat,
+    /// because it is assigned when the disk is replaced. Each new disk of a server must have a higher number,
+    /// because a leader takes a `Join` with a lower one for a late message.
     Admit {
         /// Echoes the disk of the request.
         disk: u64,
@@ -174,7 +176,7 @@ pub enum Body<C> {
         /// Whether the leader named this candidate, as in [`Body::RequestVoteAsSuccessor`].
         is_successor: bool,
     },
-    /// The term and the disk tie this vote to its request. A [`Body::RequestVoteReply`] answers a request of
+    /// A vote, matched to its request by term and disk. A [`Body::RequestVoteReply`] answers a request of
     /// disk 0.
     #[message(kind = "RequestVoteReply")]
     RequestVoteWithDiskReply {

@@ -201,6 +201,7 @@ impl<S: StateMachine> Node for Server<S> {
         if let Some(ignored) = self.reason_to_ignore(from, &rpc) {
             return out.note(ignored);
         }
+        // A server with a replaced disk neither votes nor stores entries until it is admitted (`rejoin.rs`).
         if self.is_blank() {
             return self.on_message_while_blank(from, term, &rpc, out);
         }
@@ -405,9 +406,9 @@ impl<S: StateMachine> Server<S> {
         self.settings.members.len() + self.settings.spares.len() == 1
     }
 
-    /// Returns why a message is ignored, term and all: it is from an unknown node or from another cluster.
-    /// Membership does not matter, because this server's log may lack the change that added the sender
-    /// (dissertation §4.1).
+    /// Returns why a message is ignored: it is from an unknown node or from another cluster. Its term is then
+    /// ignored too. Membership does not matter, because this server's log may lack the change that added the
+    /// sender (dissertation §4.1).
     fn reason_to_ignore(&self, from: NodeId, rpc: &Rpc<'_, S::Command>) -> Option<RaftEvent> {
         // A server sends only these messages to itself, and never sends them to another.
         let is_to_itself = matches!(rpc, Rpc::LogStored { .. } | Rpc::PledgeStored(_));

@@ -53,7 +53,7 @@ impl<C> SnapshotPiece<C> {
     }
 }
 
-/// All that a snapshot holds.
+/// The complete state in a snapshot.
 pub(crate) type WholeState<S> = (Replicated<S>, Expiry);
 
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -66,7 +66,7 @@ struct SomeSessions<O> {
 /// Cuts a copy of the state into pieces, one at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Cutter<S: StateMachine> {
-    /// Its bytes and its checksum are filled in at the end.
+    /// The snapshot's metadata. `pieces` fills in the size and the checksum when all pieces are cut.
     pub(crate) head: SnapshotHead,
     state: WholeState<S>,
     pub(crate) piece_bytes: usize,
@@ -142,6 +142,7 @@ impl<S: StateMachine> Cutter<S> {
     /// Returns the pieces. Servers that cut the same state in the same places have equal heads, so one can
     /// continue another's transfer.
     pub(crate) fn pieces(&self) -> Arc<[SnapshotPiece<S::Command>]> {
+        // The checksum covers only the sizes of the pieces, and not their content.
         let mut digest = Digest::new(0);
         for (bytes, _) in &self.cut {
             digest.write_usize(*bytes);
@@ -212,13 +213,14 @@ impl<C: Data> Log<C> {
     }
 }
 
-/// A server's own snapshot follows from its last one and its log, so a disk need not write the pieces.
+/// Returns the short form of a server's own snapshot. The pieces can be recomputed from the previous snapshot
+/// and the log, so they need not be written to disk.
 pub(crate) fn shortened<C>(record: &Record<C>) -> Option<Record<C>> {
     let Record::Pieces { pieces, base, piece_bytes } = record else { return None };
     Some(Record::OwnPieces { head: pieces.first()?.head.clone(), piece_bytes: (*piece_bytes)?, base: *base })
 }
 
-/// Takes the snapshot of a [`Record::OwnPieces`] again, from the log that it was written after.
+/// Recomputes the pieces of a [`Record::OwnPieces`], by replaying the log that precedes the record.
 pub(crate) fn expanded<S: StateMachine>(
     log: &Log<S::Command>,
     record: &Record<S::Command>,

@@ -99,13 +99,14 @@ impl<S: StateMachine> Server<S> {
 
     /// Counts a pre-vote, but only in the campaign that requested it.
     ///
-    /// A yes says that its sender heard no leader at that moment, and binds it to nothing. A server may
-    /// campaign several times in one term, with a working leader in between. If a late yes to an earlier
-    /// campaign counted in a later one, the server would begin a new term and depose that leader, although no
-    /// other server would vote for it now.
+    /// A granted pre-vote says only that its sender heard no leader at that moment, and is not binding. A
+    /// server may campaign several times in one term, with a working leader in between. If a delayed grant
+    /// for an earlier campaign counted in a later one, the server would begin a new term and depose that
+    /// leader, although no other server would vote for it now.
     ///
-    /// The number of the campaign is not on disk, so a late yes to a request from before a crash may still
-    /// count. That can cost an election, never safety, and does not justify a write for each campaign.
+    /// The number of the campaign is not on disk, so a delayed grant from before a crash may still count.
+    /// This can cause a needless election, but is never unsafe, and does not justify a write for each
+    /// campaign.
     pub(crate) fn on_pre_vote_reply(
         &mut self,
         from: NodeId,

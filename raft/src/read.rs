@@ -101,7 +101,7 @@ impl<S: StateMachine> Server<S> {
 
     /// Answers the reads whose round was confirmed, and begins the next round if reads wait for one.
     pub(crate) fn answer_reads(&mut self, out: &mut Effects<Self>) {
-        // The only voter confirms each round at once, hence the loop.
+        // A sole voter confirms each round at once, so one call may begin a round and finish it.
         while let Role::Leader(leadership) = &self.role {
             if leadership.has_open_round() {
                 let round = leadership.reads.round;
@@ -109,6 +109,8 @@ impl<S: StateMachine> Server<S> {
                     voter == self.id
                         || leadership.followers.get(voter).is_some_and(|progress| progress.round >= round)
                 };
+                // The reads wait for a quorum to confirm the round, and for all committed entries to be
+                // applied.
                 if !self.members.is_quorum(confirms) || self.last_applied < self.commit_index {
                     return;
                 }

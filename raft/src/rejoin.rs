@@ -1,10 +1,10 @@
 //! Lets a server rejoin after it lost its disk.
 //!
-//! It has forgotten whom it voted for and what it acknowledged. If it simply went on, it could vote twice in
-//! a term, or for a candidate that lacks a committed entry. So a server whose disk was replaced
+//! Such a server has forgotten its votes and the entries that it acknowledged. If it simply went on, it could
+//! vote twice in a term, or for a candidate that lacks a committed entry. So a server whose disk was replaced
 //! ([`Effects::disk`]) is *blank*: it sends only `Join`. The leader appends an entry, commits it without that
-//! server, and admits it. From then on the server votes as if that entry, its *floor*, were in its log. That
-//! makes up for what it forgot:
+//! server, and admits it. From then on the server votes as if that entry, its *floor*, were in its log. The
+//! floor makes up for the lost state:
 //!
 //! 1. The floor was committed after the disk was lost, so everything that the old disk helped to commit
 //!    precedes it. A candidate that lacks any of it is less up-to-date than the floor, and gets no vote.
@@ -44,14 +44,13 @@ impl<S: StateMachine> Server<S> {
         self.disk.number > 0 && self.log().floor().is_none()
     }
 
-    /// Returns whether the server has all that an earlier disk of it may have held. Until then it does not
-    /// stand for election.
+    /// Returns whether the server is on its first disk, or has been admitted and its log has reached the
+    /// floor. Until then it may lack entries that a lost disk acknowledged, and does not campaign.
     pub fn has_joined(&self) -> bool {
         !self.is_blank() && self.log().floor() <= Some(self.log().last())
     }
 
-    /// Returns what this server says of itself in a RequestVote, unless the leader has named it as its
-    /// successor.
+    /// Returns this server's extra RequestVote arguments for an ordinary election, without a transfer.
     pub(crate) fn candidacy(&self) -> Candidacy {
         Candidacy { disk: self.disk.number, is_successor: false }
     }
@@ -137,7 +136,9 @@ impl<S: StateMachine> Server<S> {
     ///
     /// Spec: RaftRejoin!HandleJoin, RaftRejoin!SendAdmit
     pub(crate) fn on_join(&mut self, from: NodeId, its_term: Term, disk: DiskId, out: &mut Effects<Self>) {
-        // A server learns its first term from its admission.
+        // A blank server is in term 0 until it is admitted. Recording its disk fences off the old one, so the
+        // leader does that only if it can commit the entry without this server. A `Join` from a superseded
+        // disk is ignored.
         let would_fence = its_term == Term(0) && self.is_unnamed(from, disk);
         if self.members.disk(from).supersedes(disk) || would_fence && !self.can_commit_without(from) {
             return;
@@ -148,6 +149,7 @@ impl<S: StateMachine> Server<S> {
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(from) else { return };
         match leadership.admissions.get(&from) {
+            // The admission of this disk is in the log already, and is confirmed once it is committed.
             Some(&Admission { disk: known, floor }) if known == disk => {
                 if floor <= self.commit_index {
                     out.note(RaftEvent::Admitted { term, server: from, floor });
@@ -155,6 +157,8 @@ impl<S: StateMachine> Server<S> {
                 }
             }
             _ => {
+                // This is the first `Join` of the disk. The old disk's progress is void, so probing starts
+                // over.
                 let floor = last_index.next();
                 out.note(RaftEvent::BeganAdmission { term, server: from, floor });
                 progress.match_index = Index::ZERO;

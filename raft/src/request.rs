@@ -76,7 +76,7 @@ pub enum Denial {
     NotAVoter(NodeId),
     /// This successor did not take over in time.
     TransferTimedOut(NodeId),
-    /// No client up to this one can open a session any more.
+    /// The session has expired, and no client with an id up to `up_to` can open one any more.
     SessionExpired {
         /// Continue as a new client, with an id above this one.
         up_to: ClientId,

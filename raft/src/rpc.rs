@@ -30,7 +30,7 @@ pub(crate) enum Rpc<'a, C> {
     Admit { disk: DiskId, floor: Index },
 }
 
-/// The arguments of RequestVote that go beyond Figure 2. The default is a candidate as the paper has it.
+/// The arguments of RequestVote that go beyond Figure 2. The default is the paper's plain candidate.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Candidacy {
     /// How often the candidate's disk has been replaced. A vote echoes this (`rejoin.rs`).

@@ -6,8 +6,8 @@
 //! sessions expire also where leaders change more often.
 //!
 //! A client without a session may be new, or may repeat a call that took effect before its session expired.
-//! Clients are therefore numbered in the order in which they come: one number, that of the latest client that
-//! expired, tells which to refuse.
+//! Client ids therefore ascend in order of arrival, and servers remember the highest id that has expired. A
+//! client without a session is refused unless its id is higher.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
@@ -43,13 +43,15 @@ impl Expiry {
     pub(crate) fn expire<S: StateMachine>(&mut self, replicated: &mut Replicated<S>) -> u64 {
         let mut expired = 0;
         for &(client, number) in &self.calls {
+            // A session is idle if its latest call is still the one recorded at the previous expiry.
             if matches!(replicated.seen(client, number), Seen::Latest(_)) {
                 replicated.forget(client);
                 self.expired_up_to = self.expired_up_to.max(Some(client));
                 expired += 1;
             }
         }
-        // Nodes that are clients keep their numbers forever, and are few.
+        // Sessions of nodes that act as clients never expire: a node cannot switch to a new id, and there are
+        // few of them.
         self.calls =
             replicated.sessions().filter(|(client, _)| *client < ClientId::of_node(NodeId(0))).collect();
         expired
@@ -62,7 +64,8 @@ impl Expiry {
         replicated: &Replicated<S>,
     ) -> Option<Denial> {
         let up_to = self.expired_up_to.filter(|up_to| client <= *up_to)?;
-        // Any session has seen call 0, or a later one.
+        // Looking up call 0 tests whether the client has a session: every session has seen call 0 or a later
+        // one.
         (replicated.seen(client, 0) == Seen::Never).then_some(Denial::SessionExpired { up_to })
     }
 }

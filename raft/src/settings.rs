@@ -7,7 +7,7 @@ use synod_protocol::NodeId;
 
 use crate::{Config, ConfigError};
 
-/// The settings of a cluster, the same for all its servers.
+/// The settings of a server. `members` and `cluster` must be the same on all servers of a cluster.
 ///
 /// [`Settings::new`] suits a long-running cluster. `Settings::from(config)` turns everything off that a
 /// [`Config`] lacks, and so does a file that leaves a setting out. A limit of `None` is no limit. Bytes are
@@ -15,7 +15,7 @@ use crate::{Config, ConfigError};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Settings {
-    /// The servers that vote until the log says otherwise.
+    /// The initial voters. A membership change in the log overrides them.
     pub members: Vec<NodeId>,
     /// Election timeouts are drawn from this range (§5.2).
     pub election_timeout: Range<Duration>,
@@ -200,7 +200,7 @@ pub enum SettingsError {
     SpareTwice(NodeId),
     /// The limit with this name is 0. Use `None` for no limit.
     LimitOfZero(&'static str),
-    /// The stated drift leaves a lease of this length.
+    /// After the allowance for drift, a lease has this length, which does not exceed `heartbeat_interval`.
     LeaseTooShort(Duration),
 }
 

@@ -24,7 +24,7 @@ pub(crate) struct OwnDisk {
     stored: Index,
     /// The indexes of the `Stored` messages that are in flight, in ascending order.
     in_flight: VecDeque<Index>,
-    /// A heartbeat interval began with something in flight, and nothing became durable since.
+    /// Whether a `Stored` was in flight at the last heartbeat, and none has arrived since.
     stalled: bool,
     /// The number of consecutive quorum checks at which the followers had committed without this disk, and it
     /// had made no progress.
@@ -61,8 +61,8 @@ impl<S: StateMachine> Server<S> {
     }
 
     /// Without early sends, a follower's acknowledgement shows that the leader's disk has the entry too. A
-    /// leader that needs no acknowledgement has to ask its disk as well, unless there is no other server that
-    /// could ever hear of its commit index.
+    /// sole voter needs no acknowledgement, so it must wait for its own `Stored` even then, unless there is
+    /// no other server that could ever see its commit index.
     fn asks_own_disk(&self) -> bool {
         self.settings.send_early || (self.is_only_voter() && !self.is_only_server())
     }
@@ -144,7 +144,8 @@ impl<S: StateMachine> Server<S> {
         let own = self.own_match_index();
         let can_be_spared = self.members.is_quorum(|voter| voter != self.id);
         let is_late = can_be_spared && own < self.commit_index && self.has_committed_in_its_term();
-        // One check follows another after the longest election timeout without back-off.
+        // Checks are one longest election timeout apart, so the longest timeout with full back-off spans
+        // 2^`max_backoffs` checks.
         let max_checks =
             2_u32.saturating_pow(self.settings.max_backoffs.into()).saturating_mul(HUNG_AFTER_TIMEOUTS);
 
@@ -194,7 +195,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Resends the campaign's request to the voters that have not said yes: servers retry their RPCs (§5.1).
+    /// Resends the campaign's request to the voters that have not granted it: servers retry their RPCs
+    /// (§5.1).
     pub(crate) fn ask_again(&self, out: &mut Effects<Self>) {
         let (granted, question) = match &self.role {
             Role::PreCandidate { granted } => (granted, Body::pre_vote(self.campaigns, self.log().last())),

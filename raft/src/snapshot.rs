@@ -1,8 +1,8 @@
 //! Snapshots and compaction (§7): each server replaces applied entries by the state that they lead to.
 //!
-//! A snapshot is due when the entries since the last one outweigh it (dissertation §5.1.3). So the time for
-//! snapshots is in proportion to what clients write, and the disk holds a few times the state, however large
-//! that is.
+//! A snapshot is due when the entries since the last one have more bytes than that snapshot (dissertation
+//! §5.1.3). So the time for snapshots is in proportion to what clients write, and the disk holds a few times
+//! the state, however large that is.
 //!
 //! This file takes a snapshot in one step, as JSON. `large_state.rs` takes that of a large state in many
 //! steps, and `snapshot/background.rs` that of a user's state on another thread of a real node.
@@ -55,8 +55,8 @@ pub(crate) struct Lag {
     best: (bool, u64),
     /// The number of snapshots that the leader has taken since then.
     snapshots_without_gain: usize,
-    /// The last snapshot that it has asked for chunks of. This is forgotten when it lacks nothing at a
-    /// snapshot.
+    /// The last snapshot whose transfer the follower has begun. It is reset when the follower has no backlog
+    /// at a snapshot.
     transfer: Option<Index>,
 }
 
@@ -132,8 +132,8 @@ impl<S: StateMachine> Server<S> {
         let Some(min_bytes) = self.settings.snapshot_after_bytes else { return false };
         let due_after_bytes =
             self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes) / self.snapshot_rate();
-        // Compaction moves the entries that stay. While a long log is applied, it waits until it drops at
-        // least as many.
+        // Compaction copies the entries that stay. So while a long log is being applied, a snapshot waits
+        // until it would drop at least as many committed entries as it keeps.
         let dropped = self.last_applied.0 - self.log().base().0;
         let staying = self.commit_index.0 - self.last_applied.0;
 

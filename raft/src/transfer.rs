@@ -1,8 +1,8 @@
 //! Leadership transfer (Ongaro's dissertation §3.10).
 //!
 //! The leader accepts no more writes, waits until its successor has the whole log, and tells it to stand for
-//! election at once. That is as safe as an election timeout that comes early. If the successor has not taken
-//! over after two election timeouts, the leader goes on.
+//! election at once. This is as safe as an early election timeout. If the successor has not taken over after
+//! two election timeouts, the leader accepts writes again.
 use synod_protocol::{Caller, Effects, NodeId, StateMachine};
 
 use crate::{Body, Denial, RaftEvent, Response, Server, Term, Timer, node::Role, rpc::Candidacy};
@@ -37,7 +37,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Called whenever this follower has answered, so that a lost TimeoutNow is sent again.
+    /// Sends TimeoutNow if this follower is the successor and has the whole log. This runs on each of its
+    /// replies, so a lost TimeoutNow is retransmitted.
     pub(crate) fn continue_transfer(&mut self, follower: NodeId, out: &mut Effects<Self>) {
         if let Role::Leader(leadership) = &self.role
             && leadership.transfer.is_some_and(|transfer| transfer.to == follower)

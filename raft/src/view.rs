@@ -46,7 +46,7 @@ pub struct Status {
     /// The last entry that the snapshot includes, or `None` without a snapshot.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_index: Option<Index>,
-    /// `None` as long as they are those of the settings.
+    /// The current members, or `None` while they are the initial ones from the settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub members: Option<Arc<Members>>,
 }

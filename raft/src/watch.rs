@@ -92,7 +92,8 @@ impl<S: StateMachine, N: AsServer<S>> Observer<N> for Watch<S> {
 
 impl<S: StateMachine> Watch<S> {
     /// A sole voter is elected before its term is durable, and a sole server even commits before the fsync,
-    /// since no other node can see it yet. Whatever a crash loses of that counts as never having happened.
+    /// since no other node can see it yet. At boot, this drops from the history any such election or commit
+    /// that the crash has lost.
     fn booted(&mut self, place: NodeId, node: &Server<S>) -> Checked {
         let term = node.current_term();
         let last_index = node.log().last_index();
@@ -250,8 +251,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// The server has appended entries. They may be committed now, although a leader of a later term was
-    /// elected before.
+    /// Records that the server has appended entries of its current term. They may have reached a quorum only
+    /// now, after a leader of a later term was elected, so those leaders are checked again.
     fn stores(&mut self, node: &Server<S>) -> Checked {
         let LastLog { last_log_term: of, last_log_index } = node.log().last();
         if of != node.current_term() {
@@ -314,6 +315,7 @@ impl<S: StateMachine> Watch<S> {
     /// indexes.
     fn applied(&mut self, node: &Server<S>, before: Index) -> Checked {
         let known = self.committed.len().min(node.commit_index().0 as usize);
+        // After a restart, only the newest `APPLIED_AGAIN` of the known entries are compared again.
         let before =
             if before == Index::ZERO { Index(known.saturating_sub(APPLIED_AGAIN) as u64) } else { before };
         let before = before.max(node.log().base());
@@ -339,8 +341,8 @@ impl<S: StateMachine> Watch<S> {
     }
 }
 
-/// Checks that a server's pieces rebuild its state (State Machine Safety). The server itself has no time for
-/// that.
+/// Checks that a server's pieces rebuild its state (State Machine Safety). The server itself skips this
+/// check, which takes time in proportion to the state.
 fn can_be_rebuilt<S: StateMachine>(node: &Server<S>) -> Checked {
     let mut rebuilt = S::default();
     let mut previous = None;

@@ -51,8 +51,8 @@ fn disks_as_calls(disks: &Disks) -> Vec<(ClientId, u64)> {
     disks.0.iter().flat_map(calls).collect()
 }
 
-/// A leader of an earlier release drops the oldest calls, so the first disk may be incomplete. Its server
-/// then asks to be named again.
+/// A leader of an earlier release drops the oldest calls, so the first disk may be incomplete. The server
+/// with that disk then sends `Join` again, until the log records the disk.
 fn take_disks(calls: &mut Vec<(ClientId, u64)>) -> Vec<(NodeId, DiskId)> {
     let end = calls.iter().rposition(|call| *call == DISK_PRECEDES).map_or(0, |last| last + 1);
     let encoded: Vec<_> = calls.drain(..end).collect();

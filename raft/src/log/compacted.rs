@@ -14,7 +14,7 @@ use crate::{
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(remote = "Self")]
 pub(crate) struct Compacted {
-    /// It replaces at least the entries up to the log's base.
+    /// The latest snapshot, which covers at least the entries up to the log's base.
     snapshot: Option<Snapshot>,
     /// The beginning of a later snapshot that is arriving, without gaps.
     pub(crate) chunks: Vec<Chunk>,

@@ -9,8 +9,8 @@ use super::{State, checksum};
 use crate::{Index, LastLog, Members, Server, Settings, Snapshot, SnapshotHead, Term, sessions::Expiry};
 
 impl<S: StateMachine> Server<S> {
-    /// Makes a snapshot in a binary form. Returns `None` if that does not read back either, or if JSON would
-    /// do.
+    /// Makes a snapshot in a binary form. Returns `None` if that does not survive a round trip either, or if
+    /// the codec has chosen JSON.
     pub(super) fn make_binary_snapshot(&self) -> Option<Snapshot> {
         let text = encode(&self.replicated, &self.expiry).ok().filter(|text| codec::is_binary_text(text))?;
         let (last, members) = (self.log().up_to(self.last_applied), self.members_at(self.last_applied));
@@ -46,7 +46,7 @@ impl Snapshot {
 pub(super) fn encode<S: StateMachine>(replicated: &Replicated<S>, expiry: &Expiry) -> Result<String, String> {
     let state = State { replicated: replicated.image(), expiry: expiry.clone() };
     let text = codec::to_text_if(&state, &|read| Replicated::restore(&read.replicated) == *replicated)?;
-    // Compaction is irreversible, so the text must pass the very reader of a boot.
+    // Compaction is irreversible, so the text is checked with the same decoder that a restart uses.
     codec::from_text_strictly::<State<S>>(&text)?;
     Ok(text)
 }

@@ -63,8 +63,8 @@ impl<S: StateMachine> Server<S> {
             return out.discard(Arc::new(snapshot));
         }
 
-        // The stand-in changes nothing. After a crash before the next checkpoint, the server still has the
-        // entries in the snapshot's place.
+        // For a large snapshot, the write-ahead log gets an empty append as a stand-in. After a crash before
+        // the next checkpoint, the server recovers the uncompacted entries instead.
         let bytes = snapshot.head.bytes;
         if bytes > MAX_LOGGED_BYTES {
             out.set_stand_in(Record::Append { after: self.log().last_index(), entries: Arc::from([]) });
