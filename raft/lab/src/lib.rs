@@ -1,5 +1,5 @@
-//! Raft in the lab: what the harnesses need to simulate, model-check, validate and draw it.
-// The modules below name the generic lab as `crate::…`.
+//! Raft in the lab. This crate lets the harnesses simulate, model-check, validate and draw it.
+// This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 
 pub mod raft;
@@ -26,8 +26,8 @@ pub const RAFT: Listing = Listing {
 #[used]
 static HOT: &[fn()] = &[hot::explored::<FullRaft>];
 
-/// The tests of several crates run the plain [`raft::Raft`], and share this copy of its loops. No program has
-/// it.
+/// The tests of several crates run the plain [`raft::Raft`], and share this copy of its loops. Release builds
+/// leave it out.
 #[cfg(debug_assertions)]
 #[used]
 static HOT_IN_TESTS: fn() = hot::explored::<raft::Raft>;

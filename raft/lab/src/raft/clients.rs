@@ -31,7 +31,7 @@ fn operation_of(call: &ClientCall<FullNode>) -> Option<Operation> {
 
 /// With `load.churn = 5`, clients occasionally ask for some of the first five servers as members.
 const CHURN: &str = "churn";
-/// They ask for no fewer voters than `load.fewest_voters`.
+/// A membership change requests at least `load.fewest_voters` voters.
 const FEWEST_VOTERS: &str = "fewest_voters";
 /// With `load.transfers = 5`, clients occasionally ask for one of the first five servers as the leader.
 const TRANSFERS: &str = "transfers";

@@ -142,7 +142,7 @@ fn action_of(name: &str, event: &RaftEvent, message: Option<&Json>) -> Json {
     action
 }
 
-/// `Raft.tla` knows calls, and entries that do nothing.
+/// Converts an entry for `Raft.tla`, which has only calls and no-ops.
 fn entry_of(entry: &Entry<Command>) -> Json {
     let call = match &entry.payload {
         Payload::Command { client, number, .. } => format!("{client}#{number}"),

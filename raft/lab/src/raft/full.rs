@@ -110,8 +110,7 @@ impl Simulated for FullRaft {
         clients::tolerance(load, nodes)
     }
 
-    /// Spares do not count towards a quorum, so the healed nodes must contain one even if they include all
-    /// spares.
+    /// Spares do not vote, so the healed nodes must contain a quorum even if they include all spares.
     fn needed(settings: &Settings) -> Option<u32> {
         if settings.spares.is_empty() {
             return None;
@@ -161,7 +160,7 @@ impl Simulated for FullRaft {
         settings
     }
 
-    /// There are no leases on clocks without a bound, or with one that leaves no time for a lease.
+    /// Turns leases off if the clock drift is unbounded, or so large that no usable lease remains.
     fn with_clock_drift(mut settings: Settings, off_by_ppm: Option<u32>) -> Settings {
         settings.lease_drift_ppm = settings.lease_drift_ppm.and(off_by_ppm);
         if settings.validate().is_err() {
@@ -203,7 +202,8 @@ impl Simulated for FullRaft {
     }
 }
 
-/// Some servers do not know the last spare yet, or are the first to know one that has yet to start.
+/// Returns settings that a server may have while a spare is being added: without the last spare or, if there
+/// is none, with one that has yet to start.
 fn with_other_spares(settings: &Settings) -> Vec<Settings> {
     let mut other = settings.clone();
     if other.spares.pop().is_none() {

@@ -11,7 +11,7 @@
 //! | `state_view.rs` | a server's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
-//! | `memory.rs` | the invariants that it checks |
+//! | `memory.rs` | the model checker's invariants |
 //! | `conform.rs` | steps as actions of the specs `tla/raft/Raft.tla` and `FullRaft.tla` |
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).

@@ -73,8 +73,8 @@ fn scope<N: EitherNode>(
     opening: Vec<Opening<N>>,
     scripts: Vec<Vec<Command>>,
 ) -> Scope<N> {
-    // The other timers change nothing in an election. A leader that is not heard needs no timer: its messages
-    // may be late.
+    // The other timers change nothing in an election. A silent leader needs no timer either, because the
+    // checker can delay its messages.
     let fires = |timer: &Timer| *timer == Timer::Election;
     let scripts = scripts.into_iter().map(|script| script.into_iter().map(Into::into).collect()).collect();
     Scope { opening, scripts, fires, ..Scope::new(name, about, 3, Raft::config(3).into(), budget) }

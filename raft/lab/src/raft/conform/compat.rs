@@ -121,7 +121,7 @@ pub(super) fn part_of(chunk: &Chunk) -> Json {
     json!({ "offset": chunk.offset, "end": chunk.end(), "size": chunk.head.bytes })
 }
 
-/// A read is known by its call, and by the server that the client asked.
+/// Identifies a read by its call, and by the server that the client asked.
 pub(super) fn id_of(caller: Caller) -> Json {
     json!({ "call": format!("{}#{}", caller.client, caller.number), "via": caller.via.to_string() })
 }

@@ -92,7 +92,7 @@ impl Conforms for FullRaft {
                     Some(action)
                 }
                 Effect::Persist(record) if record.is_promise() => Some(json!({ "action": "StorePromise" })),
-                // The spec has no clocks, so it need not know when the length of a promise is durable.
+                // The spec has no clocks, so it need not know when the length of a pledge is durable.
                 Effect::Send(_, message) if message.is_promise_stored() => None,
                 // In the spec a request names no addressee, so the same request to several followers is one
                 // message.
@@ -232,7 +232,7 @@ fn action_of_event(event: &RaftEvent, step: &NodeStep<'_, FullNode>) -> Option<J
     };
 
     Some(match *event {
-        // The messages that follow say what was sent.
+        // The heartbeats become actions through the `Send` effects that follow this event.
         RaftEvent::SentHeartbeat { .. } => return None,
         RaftEvent::BecameCandidate { .. } => {
             let action = if matches!(body, Some(Body::TimeoutNow)) { "HandleTimeoutNow" } else { action };
@@ -261,6 +261,7 @@ fn action_of_event(event: &RaftEvent, step: &NodeStep<'_, FullNode>) -> Option<J
             json!({ "action": action, "members": members_of(members) })
         }
         RaftEvent::BeganAdmission { term, floor, .. } => {
+            // The admission is a no-op, and not a members entry, if the log records the disk already.
             let appends_no_op = step.effects.iter().any(|effect| {
                 let Effect::Persist(Record::Append { entries, .. }) = effect else { return false };
                 entries.iter().any(|entry| matches!(entry.payload, Payload::NoOp))
@@ -282,7 +283,8 @@ fn action_of_event(event: &RaftEvent, step: &NodeStep<'_, FullNode>) -> Option<J
     })
 }
 
-/// The action that does nothing but send this. Other messages are sent by the action of an event.
+/// Returns the action of the spec that only sends this message, if there is one. The spec sends other
+/// messages as part of an event's action.
 fn action_of_send(body: &Body<Command>) -> Option<Json> {
     Some(match body {
         Body::AppendEntries(append) => super::sends(append),

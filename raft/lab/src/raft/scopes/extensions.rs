@@ -55,7 +55,7 @@ fn snapshot(name: &'static str, budget: Budget) -> Scope<FullNode> {
     scope
 }
 
-/// n1 removes n2 and n3: alone, it is a quorum that shares no server with theirs.
+/// n1 removes n2 and n3: n1 alone is a quorum of C_new, and is disjoint from their quorum of C_old.
 fn membership(name: &'static str, budget: Budget) -> Scope<FullNode> {
     let mut opening = doubted();
     opening.push(Opening::Call(0, N1));
