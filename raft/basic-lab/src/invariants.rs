@@ -26,7 +26,7 @@ type Verdict = Result<(), Violation>;
 /// A live server, with its id.
 type Running<'a> = (NodeId, &'a KvServer);
 
-/// The properties speak of the whole past, which no server remembers.
+/// The history of a run. The properties cover all past leaders and commits, which no server remembers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct History {
     /// The leader of each term, with the length of its log.
@@ -121,7 +121,8 @@ impl History {
         Err(Violation::new(COMPLETENESS, message))
     }
 
-    /// A server that is down may have the entry, and is checked when it restarts.
+    /// Checks that a majority stores the last committed entry. A server that is down counts as having it, and
+    /// is checked when it restarts.
     fn check_durable(&self, servers: usize, all: &[Running<'_>]) -> Verdict {
         let index = self.committed.len();
         let lacking = all.iter().filter(|(_, server)| !self.has(server, index)).count();

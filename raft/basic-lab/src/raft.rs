@@ -328,7 +328,7 @@ impl<S: StateMachine> Server<S> {
         let Role::Leader { followers } = &mut self.role else { return };
         let Some(follower) = followers.get_mut(&from) else { return };
         out.note(Action::HandleAppendReply);
-        // A late or duplicated reply is no news.
+        // A late or duplicated reply is ignored: the follower has already confirmed this index.
         if index <= follower.match_index {
             return;
         }

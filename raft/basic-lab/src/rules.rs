@@ -1,5 +1,5 @@
-//! Checks the rules of Figure 2 that serve progress. Breaking one usually only slows the cluster, so Figure 3
-//! does not notice it.
+//! Checks the rules of Figure 2 that serve liveness. Breaking one usually only slows the cluster, and
+//! violates no safety property of Figure 3.
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod::prelude::*;
