@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::NodeId;
 
 /// A ballot number. "Different proposals have different numbers" (*Paxos Made Simple* §2.2): the proposer's
-/// name is a part of it, so no two proposers ever share one.
+/// id is a part of it, so no two proposers ever share one.
 ///
-/// The round compares first. The proposer's name only breaks ties, and means nothing.
+/// The round compares first. The proposer's id only breaks ties.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ballot {
     // The derived order compares the round first: keep it first.

@@ -5,7 +5,7 @@ use synod_protocol::{Effect, Node, NodeId, PacketId, Step, StepKind};
 
 use crate::Ballot;
 
-/// Something that a node sent or did. It counts once the node's records are durable.
+/// A proposal or a decision of a node, which is permanent only once the node's records are durable.
 ///
 /// A node acts in memory before its records are durable. If a crash loses its latest records, no other node
 /// has seen what depended on them (outputs wait for fsync), so that counts as never having happened.

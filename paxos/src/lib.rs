@@ -41,8 +41,8 @@
 //!
 //! # How it works
 //!
-//! 1. **Ballots** are numbered attempts. A number has its proposer's name in it, so no two proposers share
-//!    one, and it is on disk before it is used, so none is used twice.
+//! 1. **Ballots** are numbered attempts. A number includes its proposer's id, so no two proposers share one.
+//!    It is on disk before it is used, so none is used twice.
 //! 2. **Phase 1**: a proposer asks acceptors to promise that they take part in no earlier ballot. Each
 //!    promise reports the acceptor's last vote. With a quorum of promises, the proposer must propose the
 //!    value of the highest reported ballot. `single::Paxos::propose` explains why, in six points.

@@ -4,7 +4,7 @@
 //! ```text
 //!   slot      1      2      3      4      5      6      7
 //!   value   [put]  [cas]  [put]  [ ? ]  [del]  [put]
-//!           └── chosen, executed ──┘      │      └ voted for here, by whom else is open
+//!           └── chosen, executed ──┘      │      └ voted for here, not known to be chosen
 //!                                 │       └ chosen, and waits for 4
 //!                                 └ a hole: the next leader fills it with a no-op, or with what was voted
 //! ```

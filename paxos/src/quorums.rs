@@ -7,8 +7,9 @@ use synod_protocol::{NodeId, Quorum, majority};
 /// How many acceptors make a quorum in either phase.
 ///
 /// Only quorums of *different* phases must share an acceptor: phase 1 must hear of whatever an earlier phase
-/// 2 may have chosen. Two phase-2 quorums may be disjoint, and so may two of phase 1. So a cluster can pay
-/// for cheap writes with expensive elections: of ten, write to three and ask eight.
+/// 2 may have chosen. Two phase-2 quorums may be disjoint, and so may two of phase 1. So a cluster can trade
+/// cheaper writes for costlier elections: ten acceptors can use quorums of three in phase 2 and eight in
+/// phase 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct QuorumSizes {
     /// The number of promises that a proposer needs: |Q1| in Flexible Paxos.

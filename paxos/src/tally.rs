@@ -101,8 +101,8 @@ impl<V: Data> Tally<V> {
 
     /// "Only a single value is chosen" (§2.1), by the votes of the acceptors that count.
     ///
-    /// If this ballot has chosen, it is compared with the nearest ballot on either side that has, too. Those
-    /// agree with all others.
+    /// If this ballot has chosen a value, it is compared with the nearest earlier and the nearest later
+    /// ballot that have chosen one. This is enough, because those two are checked against the rest.
     pub(crate) fn chosen_once(
         &self,
         key @ (instance, ballot): (Instance, Ballot),
@@ -140,6 +140,7 @@ impl<V: Data> Tally<V> {
     /// "A process never learns that a value has been chosen unless it actually has been" (§2.1).
     pub(crate) fn learned(&self, learner: NodeId, instance: Instance, value: &V, label: Label<V>) -> Checked {
         let mut ballots = self.0.range((instance, Ballot::ZERO)..).take_while(|((of, _), _)| *of == instance);
+        // If no voter knew the quorums of the slot, the votes cannot be counted, so the value passes.
         let may_be_chosen =
             |proposal: &Proposal<V>| proposal.quorum.is_none() || proposal.is_chosen(&|_| true);
         if ballots.any(|(_, proposal)| proposal.value == *value && may_be_chosen(proposal)) {

@@ -32,6 +32,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
 
         self.follow(Some(from), out);
+        // While another leader's lease may last, this acceptor gives no vote, even in a later ballot.
         if self.is_bound_to_another(from, out) {
             return self.refuse(from, ballot, out);
         }

@@ -2,8 +2,8 @@
 //!
 //! A follower that lacks a chosen value names the missing slot in each reply. The leader sends it the values
 //! from there on *as proposals of its own ballot*. That is safe, because a chosen value is the only one that
-//! it could propose there. So an acceptor gets all values through one message, and needs one rule to trust
-//! them. The snapshot covers the slots that the log no longer has.
+//! it could propose there. So an acceptor receives every value in an `Accept`, and catch-up needs no rule of
+//! its own. The snapshot covers the slots that the log no longer has.
 use alloc::{borrow::Cow, collections::VecDeque, sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId, StateMachine, Time};
@@ -21,9 +21,9 @@ use super::{
 /// The leader's state for one follower.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Progress {
-    /// The latest broadcast that it answered.
+    /// The latest broadcast that the follower has answered.
     pub(crate) round: u64,
-    /// The lease that it has granted lasts until this time on the leader's clock.
+    /// The follower's lease grant lasts until this time on the leader's clock.
     pub(crate) granted_until: Time,
     /// The missing slots up to here were sent, and are not yet acknowledged.
     helped_through: Option<Slot>,
@@ -137,7 +137,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.send_accept(to, Some((missing, last)), out);
     }
 
-    /// Installs a snapshot. It holds only chosen values, so it is valid whatever its sender and ballot are.
+    /// Installs a leader's snapshot, unless a later ballot is promised. Safety does not need that check: a
+    /// snapshot holds only chosen values, so it is valid whatever its sender and ballot are.
     pub(crate) fn on_install(
         &mut self,
         from: NodeId,

@@ -27,7 +27,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             return;
         }
         if self.waits_for_another(from, request) {
-            // The first request under this call number counts, and it will be answered.
+            // The client has reused a call number for a different request. The leader keeps the first
+            // request, and will answer that one.
             return out.note(MultiPaxosEvent::SawCallAgain { client, number });
         }
 

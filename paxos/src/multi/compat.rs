@@ -5,8 +5,9 @@
 //! ([`Round::encode`]), and its length is stored under slot 0, which never has a value. The record is a short
 //! snapshot of that slot, and the acceptor keeps the length in the place of a vote for it.
 //!
-//! The introduction of a server is that server's call number 0, which no client uses: a change to no members.
-//! Every release refuses that, and remembers the call in its snapshots.
+//! The introduction of a server (`address_book.rs`) is encoded as a reconfiguration to an empty set of
+//! members, under that server's call number 0, which no client uses. Every release refuses such a change, and
+//! remembers the call in its snapshots.
 use alloc::{borrow::Cow, collections::BTreeMap, sync::Arc};
 use core::{mem, time::Duration};
 
@@ -81,8 +82,8 @@ pub(crate) fn is_introduced<S: StateMachine>(
 }
 
 impl<S: StateMachine> Record<S> {
-    /// Returns the record which says that no lease binds this acceptor for longer than `length`. The schedule
-    /// only fills its field.
+    /// Returns the record that stores `length` as the longest lease that may bind this acceptor. The schedule
+    /// is needed only because the variant has that field.
     pub(crate) fn lease_length(length: Duration, schedule: &Schedule) -> Self {
         let schedule = Arc::new(schedule.without_calls());
         Record::ShortSnapshot { through: Slot::ZERO, schedule, cut: Slot(nanos(length)) }

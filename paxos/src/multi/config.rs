@@ -7,13 +7,14 @@ use synod_protocol::NodeId;
 
 use crate::{QuorumError, QuorumSizes, quorums::Quorums};
 
-/// The configuration of a cluster, the same for all its servers.
+/// The configuration of a server. `members`, `quorums` and `window` must be the same on all servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
-    /// Each is proposer, acceptor, learner and replica. They decide until the log says otherwise.
+    /// The initial acceptors, until a reconfiguration replaces them. Each is also proposer, learner and
+    /// replica.
     pub members: Vec<NodeId>,
-    /// The rest of the address book: they learn, and a [`super::Reconfiguration`] can make them members.
-    /// Servers may differ in this.
+    /// The other servers of the address book. They learn the chosen values, and a [`super::Reconfiguration`]
+    /// can make them members. Servers may differ in this.
     pub spares: Vec<NodeId>,
     /// How many of the members must answer in each phase.
     pub quorums: QuorumSizes,
@@ -39,7 +40,7 @@ pub struct Config {
     pub lease: Option<LeaseConfig>,
 }
 
-/// For how long a server is bound to a leader, on its own clock.
+/// The settings of a lease, which binds a server to its leader for a time on the server's own clock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaseConfig {
     /// How long an acceptor refuses other proposers after it has granted a lease.

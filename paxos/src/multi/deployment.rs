@@ -11,8 +11,8 @@ use synod_protocol::{
 use super::{Config, MultiPaxos, Request, Response, node::Role};
 use crate::QuorumSizes;
 
-/// Two leaders may share a round, so a term also has the proposer. The id of a real node is below this
-/// number.
+/// A ballot is reported as the term `round * TERMS_PER_ROUND + proposer`, because two leaders may share a
+/// round. The id of a real node is below this number.
 const TERMS_PER_ROUND: u64 = 1_000;
 
 impl<S: StateMachine> Replica for MultiPaxos<S> {
@@ -39,6 +39,8 @@ impl<S: StateMachine> HostedReplica for MultiPaxos<S> {
     fn progress(&self) -> Progress {
         let ballot = self.promised();
         let term = ballot.round.saturating_mul(TERMS_PER_ROUND).saturating_add(ballot.proposer.0.into());
+        // A new leader may lack chosen writes in its state until it has executed the slots that it recovered
+        // in phase 1. Until then it reports no leader.
         let is_catching_up =
             matches!(&self.role, Role::Leader(leadership) if self.executed < leadership.recovered);
         let has_leader = !is_catching_up && self.leader() == Some(ballot.proposer);
@@ -78,7 +80,8 @@ pub(super) fn deployment<S: StateMachine>() -> Deployment<MultiPaxos<S>> {
     deployment
 }
 
-/// A new spare enters the servers' configs one after the other, so some lack it for a while.
+/// Returns the config without its last spare. A new spare is added to one server's config at a time, so some
+/// servers lack it for a while.
 fn without_a_spare(config: &Config) -> Vec<Config> {
     let mut shorter = config.clone();
     if shorter.spares.pop().is_some() { vec![shorter] } else { Vec::new() }

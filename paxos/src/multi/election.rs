@@ -64,8 +64,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Begins a ballot that overrules every one it has heard of, for all slots that are not known to be
     /// chosen. Its own promise makes the ballot durable, so after a restart it begins a later one.
     ///
-    /// A leader that needs a later ballot and has none steps down: it may lack the promises of the next
-    /// acceptors, and what they have chosen.
+    /// If the round would overflow, a leader steps down: it may lack the promises of the next acceptors, and
+    /// may not know the values that they have chosen.
     ///
     /// Spec: MultiPaxos!Prepare · §2.2, §3
     pub(crate) fn prepare(&mut self, out: &mut Effects<Self>) {
@@ -84,7 +84,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
 
         if self.is_leader() {
-            // An acceptor refused its ballot, because it promised a later one.
+            // A leader comes here after a Nack, or when it lacks the promises of new acceptors. It first
+            // gives up its current ballot.
             self.follow(None, out);
         }
 
@@ -112,8 +113,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Keeps, for each slot, the vote with the highest ballot: the argument is that of single-decree Paxos
     /// (`single::Paxos::propose`), and each slot is an instance of it.
     ///
-    /// A snapshot counts as well: it stands for slots of which this server knows no values, and which are
-    /// chosen.
+    /// A snapshot in the promise is installed first. It replaces the votes for chosen slots that the acceptor
+    /// has compacted.
     ///
     /// Spec: MultiPaxos!HandlePromise
     pub(crate) fn on_promise(&mut self, from: NodeId, promise: &Promise<S>, out: &mut Effects<Self>) {
@@ -275,7 +276,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     pub(crate) fn check_quorum(&mut self, out: &mut Effects<Self>) {
         let (me, ballot) = (self.id, self.promised());
         let Role::Leader(leadership) = &mut self.role else { return };
-        // Only an acceptor of a coming slot may stay in office.
+        // Only an acceptor of a coming slot may remain the leader.
         if self.schedule.has(me) {
             match leadership.contact.check(me, &self.schedule.current().quorums.phase_2) {
                 Support::Enough => return self.arm_check_quorum(out),

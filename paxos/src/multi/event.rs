@@ -137,8 +137,8 @@ pub enum MultiPaxosEvent {
         /// How many reads were answered.
         reads: u64,
     },
-    /// A client's call had been executed before (see `Replicated`), or something else waits under its number:
-    /// that will be answered.
+    /// A duplicate call arrived. It was executed before (see `Replicated`), or a different request is waiting
+    /// under its number, and that one will be answered.
     SawCallAgain {
         /// The client that made the call.
         client: ClientId,
@@ -179,7 +179,8 @@ pub enum MultiPaxosEvent {
         /// The last slot before the gap.
         after: Slot,
     },
-    /// A phase-2 quorum answers the leader's pings, but has long answered nothing that waits for a disk.
+    /// A phase-2 quorum answers the leader's pings, but for too long has sent no `Accepted`, which needs
+    /// working disks.
     Stalled {
         /// The leader's ballot.
         ballot: Ballot,
@@ -193,8 +194,8 @@ pub enum MultiPaxosEvent {
 
 /// Why an acceptor refused a ballot. Traces of older versions lack it.
 ///
-/// That follows from its state and from the ballot. So it does not count in the hash of a run, and earlier
-/// runs keep their hashes.
+/// The reason follows from the acceptor's state and the ballot. So it is left out of a run's hash, and
+/// earlier runs keep their hashes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Why(pub Option<Objection>);

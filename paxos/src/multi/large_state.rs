@@ -15,8 +15,8 @@ const LARGE_BYTES: usize = 1 << 20;
 /// The approximate size of a session in a snapshot.
 const SESSION_BYTES: usize = 64;
 
-/// The snapshot of a large state costs no encoding, so it is due when the log outweighs a quarter of it. That
-/// bounds the log's memory.
+/// Taking the snapshot of a large state needs no encoding, so one is already due when the log exceeds a
+/// quarter of the snapshot's size. This bounds the log's memory.
 pub(crate) const SNAPSHOT_RATE: usize = 4;
 
 /// Before a leader resends a snapshot, it waits one heartbeat per this many bytes.
@@ -42,8 +42,7 @@ pub(crate) fn shortened<S: StateMachine>(record: &Record<S>) -> Option<Record<S>
     Some(Record::ShortSnapshot { through: snapshot.through, schedule, cut: *cut })
 }
 
-/// Takes the snapshot of a [`Record::ShortSnapshot`] again, from the acceptor that the record was written
-/// after.
+/// Recomputes the snapshot of a [`Record::ShortSnapshot`], by executing the votes that precede the record.
 ///
 /// The record itself shows that the votes up to its slot are chosen, although `acceptor.chosen` may lag.
 /// Returns `None` for another record, or if a vote is missing.

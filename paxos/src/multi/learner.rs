@@ -24,8 +24,8 @@ pub(crate) struct Weights {
 /// The reasons for a snapshot that does not wait for the log to grow.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct EarlySnapshot {
-    /// Other acceptors decide from now on. The former ones may be switched off, so a crash must not make this
-    /// server ask them again.
+    /// A reconfiguration has taken effect. The former acceptors may be shut down, so after a crash this
+    /// server must not need them again.
     has_new_acceptors: bool,
     /// The outcome of this slot has depended on the address book, because an earlier release proposed it. The
     /// slot must leave the log, so that neither a later boot nor another server executes it with other
@@ -72,8 +72,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// chosen.
     ///
     /// Its own vote gives the value *only if it is of the leader's ballot*, which is the one promised: a
-    /// ballot has one value per slot. A vote of an earlier ballot may be for something that was never chosen,
-    /// although something is chosen there by now.
+    /// ballot has one value per slot. A vote of an earlier ballot may be for a value other than the one that
+    /// was chosen.
     pub(crate) fn reach(&self, chosen: Slot) -> Slot {
         let ballot = self.promised();
         if chosen <= self.chosen {
@@ -97,7 +97,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// The slots up to this one are chosen: executes them, or as many as one step may.
+    /// Marks the slots up to `through` as chosen, and executes as many as one step may.
     pub(crate) fn execute(&mut self, through: Slot, out: &mut Effects<Self>) {
         if through <= self.chosen {
             return;
@@ -116,9 +116,9 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Executes the next chosen slots in order. The server that proposed a call answers it, even if it no
     /// longer leads, because the call took effect.
     ///
-    /// After a restart, or when a hole was filled, millions of slots may be due. A timer of zero length goes
-    /// on with them, so that the server votes and answers in between. A piece holds a whole window, so a
-    /// leader never has any left over.
+    /// After a restart, or when a hole was filled, millions of slots may be due. A timer of zero length
+    /// executes the next batch, so that the server handles messages in between. One step executes at least a
+    /// whole window, so a leader never defers any.
     pub(crate) fn execute_piece(&mut self, out: &mut Effects<Self>) {
         let piece = self.config.window.max(self.config.max_slots_per_message);
         let mut executed = self.executed;
@@ -143,7 +143,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             let call = (client, number);
 
             if let (Some(host), Request::Command(command)) = (out.host(), &**command) {
-                // The weight comes from `Hash`, which may leave most of a user's command out.
+                // The weight comes from `Hash`, which may skip most of a user's command. If the host measures
+                // more bytes, the difference also counts towards the next snapshot.
                 self.weights.log += host.command_bytes(command).saturating_sub(bytes);
                 if recall(&self.replicated, &self.schedule, client, number).is_none() {
                     host.executed(command);
@@ -203,8 +204,9 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// When the executed log outweighs the last snapshot, takes a new one and compacts the log. So the cost
-    /// of snapshots for each slot stays the same, however large the state grows.
+    /// When the slots executed since the last snapshot have more bytes than that snapshot, takes a new one
+    /// and compacts the log. So the cost of snapshots for each slot stays the same, however large the state
+    /// grows.
     ///
     /// Spec: MultiPaxos!TakeSnapshot
     fn take_snapshot(&mut self, out: &mut Effects<Self>) {
@@ -229,8 +231,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         let snapshot = Arc::new(Snapshot { through, schedule, image });
         self.weights = Weights::after(&snapshot, &self.replicated, out);
 
-        // A user's state may be large without saying so. Its host then encodes the image only for a
-        // checkpoint, on another thread.
+        // A user's state may be large without reporting its size. So under a host, every snapshot uses the
+        // record for large states, whose image the host encodes only for a checkpoint, on another thread.
         let record = match large_size(&self.replicated, out) {
             None if out.host().is_none() => Record::Snapshot { snapshot, cut },
             _ => Record::LargeSnapshot { snapshot, cut },

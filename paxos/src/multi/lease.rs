@@ -5,9 +5,9 @@
 //!    of its lease, on its own clock. (Votes are included because a vote binds the acceptor too. Also, the
 //!    former acceptors may have elected a leader that has yet to win over the next ones, and it would get
 //!    their votes at once.)
-//! 2. Its reply grants the leader that length, less the greater of the drifts that the two state. The leader
-//!    counts from the moment at which it *sent* the request, which is before the acceptor began to count. A
-//!    reply without a grant only confirms reads.
+//! 2. Its reply grants the leader that length, minus the greater of the two servers' configured drifts. The
+//!    leader counts from the moment at which it *sent* the request, which is before the acceptor began to
+//!    count. A reply without a grant only confirms reads.
 //! 3. The leader holds a lease while the grants of a phase-2 quorum of the next slot's acceptors last.
 //!    Another leader needs a phase-1 quorum of them, and the two intersect. So no other leader can get a
 //!    value chosen, and the leader has executed everything that a read must see.
@@ -50,7 +50,7 @@ impl LeaseConfig {
 
 /// The acceptor's side.
 impl<S: StateMachine> MultiPaxos<S> {
-    /// Binds a server that boots for as long as any lease from before may last.
+    /// At boot, binds the server for the stored length, which covers any lease from before the restart.
     pub(crate) fn resume_lease(&mut self, out: &mut Effects<Self>) {
         self.bind_for(self.persistent.lease_length(), out);
         self.grant_lease(out);
@@ -64,8 +64,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     fn bind_for(&mut self, length: Duration, out: &mut Effects<Self>) {
         if !length.is_zero() {
             let now = out.now();
-            // An earlier lease may end later. It never has more left than the stored length, even if the
-            // clock was set back.
+            // A new lease must not shorten an earlier one. The earlier one is capped at the stored length, in
+            // case the clock was set back.
             let earlier = self.bound_until.min(Some(now.after(self.persistent.lease_length())));
             self.bound_until = earlier.max(Some(now.after(length)));
         }
@@ -75,8 +75,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.config.lease.as_ref().map_or(Duration::ZERO, |lease| lease.length)
     }
 
-    /// Stores the configured length if it is new. A shorter one has to wait until it covers what is left of
-    /// the earlier leases.
+    /// Stores the configured lease length if it has changed. A shorter length is stored only once it covers
+    /// the remaining time of earlier leases, because a restart relies on the stored length.
     pub(crate) fn store_lease_length(&mut self, out: &mut Effects<Self>) {
         let Some(until) = self.bound_until else { return };
         let (length, stored) = (self.lease_length(), self.persistent.lease_length());

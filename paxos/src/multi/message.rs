@@ -58,9 +58,9 @@ pub enum MultiPaxosMessage<S: StateMachine> {
 
 /// An acceptor's promise for all slots.
 ///
-/// The ballot ties it to its `Prepare`. No crash makes a candidate use a ballot twice, because its own
-/// promise is durable before the `Prepare` leaves. A lost disk would, and Multi-Paxos does not survive one:
-/// the server must not come back under its name.
+/// The promise is matched to its `Prepare` by the ballot. No crash makes a candidate use a ballot twice,
+/// because its own promise is durable before the `Prepare` leaves. A lost disk would, and Multi-Paxos does
+/// not survive one: the server must not come back under its name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Promise<S: StateMachine> {
@@ -83,7 +83,8 @@ pub struct Accept<C> {
     pub first: Slot,
     /// Shared by the messages to all followers, and with the leader's record.
     pub values: Arc<[Value<C>]>,
-    /// All slots up to here are chosen, with the values that this ballot has, or would have, there.
+    /// All slots up to here are chosen. Any value that this ballot proposes for one of them is the chosen
+    /// one.
     pub chosen: Slot,
     /// Counts the leader's broadcasts: an acceptor that answers this one still took part in `ballot` after it
     /// was sent. Reads wait for that. With leases, the high bits ask for one.
@@ -92,10 +93,10 @@ pub struct Accept<C> {
 
 /// An acceptor's vote. It also confirms reads and grants a lease.
 ///
-/// Ballot and slots tie the vote to its `Accept`, and ballot and round tie the confirmation. Rounds begin
-/// again with each ballot, but a server leads a ballot only once: after a crash, or when it has stepped down,
-/// it needs a later one. Neither message is sent early, so both votes are durable when the leader counts this
-/// one. As for [`Promise`], no disk may be lost.
+/// The vote is matched to its `Accept` by ballot and slots, and the confirmation by ballot and round. Rounds
+/// begin again with each ballot, but a server leads a ballot only once: after a crash, or when it has stepped
+/// down, it needs a later one. Neither message is sent early, so both votes are durable when the leader
+/// counts this one. As for [`Promise`], no disk may be lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Accepted {
     /// Echoes the ballot of the request.
@@ -106,6 +107,6 @@ pub struct Accepted {
     pub count: u64,
     /// Echoes the round of the request. With leases, the high bits grant one.
     pub round: u64,
-    /// The first slot that the request said is chosen and of which this acceptor does not know the value.
+    /// The first slot that the request reports as chosen, but whose value this acceptor lacks.
     pub missing: Option<Slot>,
 }

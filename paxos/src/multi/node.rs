@@ -179,7 +179,8 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             Timer::LeaderContact => self.forget_leader(out),
             Timer::Election => self.prepare(out),
             Timer::Heartbeat => {
-                // The only server gets no message at which it could store a shorter lease.
+                // A changed lease length is normally stored when a message arrives. The server of a one-node
+                // cluster receives none, so the heartbeat stores it too.
                 self.store_lease_length(out);
                 self.send_heartbeats(out);
             }
@@ -346,8 +347,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         known.contains(&slot).then(|| &self.schedule.governing(slot).quorums.phase_2)
     }
 
-    /// Returns the other servers of the address book; it borrows nothing, so that a server can change
-    /// meanwhile.
+    /// Returns the other servers of the address book. The iterator does not borrow `self`, so the caller can
+    /// mutate the server while it iterates.
     pub(crate) fn peers(&self) -> impl Iterator<Item = NodeId> + use<S> {
         let me = self.id;
         let servers = Arc::clone(&self.servers);

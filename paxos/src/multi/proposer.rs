@@ -61,7 +61,8 @@ pub(crate) struct Run {
     pub(crate) first: Slot,
     pub(crate) last: Slot,
     pub(crate) voters: Vec<NodeId>,
-    /// A heartbeat was sent since it was proposed: its messages may be lost.
+    /// Whether a heartbeat was sent since the run was proposed. If so, the next heartbeat retransmits the run
+    /// to the followers that have not voted for it.
     pub(crate) is_old: bool,
 }
 
@@ -142,7 +143,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.drive(out);
     }
 
-    /// Proposes what may be proposed, executes what is chosen, answers what can be answered.
+    /// Proposes waiting values and executes chosen runs until neither makes progress, and then answers the
+    /// confirmed reads.
     pub(crate) fn drive(&mut self, out: &mut Effects<Self>) {
         loop {
             // Choosing slots moves the window, which may make room for more proposals.
@@ -212,7 +214,8 @@ impl<S: StateMachine> MultiPaxos<S> {
 
     /// Proposes these values, and votes for them.
     ///
-    /// Only a leader comes here, for slots after `chosen`, each once: so a slot has one value in a ballot.
+    /// Only a leader calls this, at most once for each slot after `chosen`. So a slot has one value in a
+    /// ballot.
     ///
     /// Spec: MultiPaxos!Propose · §2.2, §3
     fn propose(

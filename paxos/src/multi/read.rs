@@ -20,7 +20,7 @@ use super::{MultiPaxos, MultiPaxosEvent, Request, Response, node::Role};
 /// The reads that a leader has not answered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Reads<C> {
-    /// In the order in which they came, each with the latest broadcast before it.
+    /// The reads in order of arrival, each with the number of the latest broadcast before it arrived.
     asked: VecDeque<(u64, Caller, C)>,
 }
 
@@ -32,7 +32,7 @@ impl<C> Default for Reads<C> {
 }
 
 impl<C> Reads<C> {
-    /// A call that is tried again waits only once.
+    /// Queues a read, unless it is a retry of one that is queued already.
     pub(crate) fn ask(&mut self, caller: Caller, command: C, round: u64) {
         if !self.asked.iter().any(|(_, waiting, _)| *waiting == caller) {
             self.asked.push_back((round, caller, command));
@@ -58,7 +58,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     ///
     /// Spec: MultiPaxos!StartRound, MultiPaxos!AnswerReads
     pub(crate) fn answer_reads(&mut self, out: &mut Effects<Self>) {
-        // A phase-2 quorum of one confirms each round at once, hence the loop.
+        // A phase-2 quorum of one confirms each round at once, so one call may begin a round and then answer
+        // its reads.
         loop {
             let me = self.id;
             let ballot = self.promised();
@@ -80,6 +81,7 @@ impl<S: StateMachine> MultiPaxos<S> {
 
             let Role::Leader(leadership) = &mut self.role else { return };
             let asked = &mut leadership.reads.asked;
+            // Without a lease, a read needs a confirmed round that began after the read arrived.
             let ready = asked.iter().take_while(|(round, ..)| holds_lease || *round < confirmed).count();
             if ready > 0 {
                 out.note(MultiPaxosEvent::AnsweredReads { ballot, reads: ready as u64 });

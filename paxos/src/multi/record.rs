@@ -21,10 +21,10 @@ pub struct Acceptor<S: StateMachine> {
     /// The latest vote for each slot after `cut`. There may be holes. With leases, the entry for slot 0 is no
     /// vote: it stores their length.
     pub votes: BTreeMap<Slot, Vote<S::Command>>,
-    /// Up to here this server knew the slots to be chosen. It may lag: it is only written as part of other
-    /// records.
+    /// All slots up to here are known to be chosen. The field may lag, because it is written only as part of
+    /// other records.
     pub chosen: Slot,
-    /// Votes up to here are gone: the snapshot stands for them.
+    /// The votes up to here are compacted, and the snapshot replaces them.
     pub cut: Slot,
     /// The latest snapshot that the server took or installed, if any.
     pub snapshot: Option<Arc<Snapshot<S>>>,

@@ -7,9 +7,9 @@
 //!    sent a `Ping`, and answers with a `Pong`. These two are sent early. They only keep servers from
 //!    suspecting each other, and confirm no vote, read or lease. So the spec need not know them, and a crash
 //!    may undo all that their sender did.
-//! 3. *A leader whose disk hangs steps down.* Its pings would keep it in office while nothing is chosen. Only
-//!    an `Accepted` shows that the disks of leader and follower work, so pongs stand in for these answers for
-//!    a limited time.
+//! 3. *A leader whose disk hangs steps down.* Otherwise its pings would prevent an election while nothing is
+//!    chosen. Only an `Accepted` shows that the disks of leader and follower work, so pongs stand in for
+//!    these answers for a limited time.
 use alloc::collections::BTreeSet;
 use core::mem;
 
@@ -22,8 +22,8 @@ use super::{MultiPaxos, MultiPaxosMessage, node::Role};
 /// The maximum number of election timeouts that a candidate or leader waits for disks.
 const MAX_TIMEOUTS: u32 = 8;
 
-/// How many times longer than configured a server waits for a leader. 0: it has promised no new round since
-/// it heard one.
+/// The multiplier of the election timeout. It is 0, which acts as 1, if the server has promised no new round
+/// since it last heard a leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Backoff(u32);
 
@@ -44,13 +44,13 @@ impl Backoff {
 /// The servers that a leader has heard from since it last checked its quorum.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Contact {
-    /// The servers that sent an `Accepted` since the last check that found a quorum of these.
+    /// The servers that sent an `Accepted`. The set is cleared when a check finds a quorum in it.
     accepted: BTreeSet<NodeId>,
     /// The servers that sent an `Accepted` or a `Pong` since the last check.
     alive: BTreeSet<NodeId>,
     /// How many checks in a row found no quorum in `accepted`.
     stalled_checks: u32,
-    /// The broadcast that was the latest heartbeat.
+    /// The round of the latest heartbeat.
     heartbeat: u64,
 }
 
@@ -93,8 +93,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         let me = self.id;
         let ballot = self.promised();
         let Role::Leader(leadership) = &mut self.role else { return };
-        // A leader that is a quorum by itself passes every check, also if its disk hangs. Its followers have
-        // to notice that.
+        // A leader that is a quorum by itself passes every check, even if its disk hangs. So it sends no
+        // pings, and its followers time out when its heartbeats stop.
         if self.schedule.current().quorums.phase_2.reached(|member| member == me) {
             return;
         }

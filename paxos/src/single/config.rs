@@ -10,7 +10,7 @@ use crate::{QuorumError, QuorumSizes, quorums::Quorums};
 /// The configuration of a cluster, the same for all its servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
-    /// Each is proposer, acceptor and learner.
+    /// The servers, each of which is proposer, acceptor and learner.
     pub members: Vec<NodeId>,
     /// How many of the members must answer in each phase.
     pub quorums: QuorumSizes,

@@ -16,8 +16,9 @@ pub enum PaxosMessage<V> {
     /// "… a promise not to accept any more proposals numbered less than n and with the highest-numbered
     /// proposal (if any) that it has accepted" (phase 1b).
     ///
-    /// The ballot ties it to its `Prepare`. No crash makes a proposer use a ballot twice, because the ballot
-    /// is durable before the `Prepare` leaves. A lost disk would, and Paxos does not survive one.
+    /// The promise is matched to its `Prepare` by the ballot. No crash makes a proposer use a ballot twice,
+    /// because the ballot is durable before the `Prepare` leaves. A lost disk would, and Paxos does not
+    /// survive one.
     Promise {
         /// The proposal number, n in the paper.
         ballot: Ballot,
@@ -33,8 +34,8 @@ pub enum PaxosMessage<V> {
     },
     /// An acceptor voted; it tells all learners (phase 2b).
     ///
-    /// A ballot has one value, and the vote is durable before this leaves. So it is true however late it
-    /// comes, and it counts only with votes of the same ballot.
+    /// A ballot has one value, and the vote is durable before this leaves. So the message stays true however
+    /// late it arrives, and it counts only with votes of the same ballot.
     Accepted {
         /// The proposal number, n in the paper.
         ballot: Ballot,
