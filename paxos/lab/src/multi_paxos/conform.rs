@@ -119,6 +119,7 @@ impl Conforms for MultiPaxos {
                 *needed = slot.min(*needed);
             }
 
+            // Annotations of one server are at least `EVERY` slots apart.
             if let Some(through) = action["through"].as_u64()
                 && (EVERY..*annotate_below).contains(&through)
             {
@@ -138,7 +139,7 @@ fn first_slot_needed(action: &Json) -> Option<u64> {
         "Accept" => &action["m"]["first"],
         _ => return None,
     };
-    // A message without proposals has 0.
+    // `first` is 0 in a message without proposals.
     first.as_u64().filter(|first| *first > 0)
 }
 

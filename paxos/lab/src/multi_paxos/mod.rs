@@ -129,7 +129,7 @@ impl Simulated for MultiPaxos {
         clients::tolerance(load, nodes)
     }
 
-    /// Spares are in no quorum at first, so the healed nodes must contain one even if they include all
+    /// Spares are not acceptors at first, so the healed nodes must contain a quorum even if they include all
     /// spares.
     fn needed(config: &Config) -> Option<u32> {
         if config.spares.is_empty() {
@@ -162,8 +162,9 @@ impl Simulated for MultiPaxos {
             config.quorums.phase_2 = config.members.len() + 1 - config.quorums.phase_1;
         }
 
-        // No lease is shorter than the shortest election timeout: it would end before another leader can be
-        // elected, and could never be wrong. How far clocks drift apart is filled in by `with_clock_drift`.
+        // No lease is shorter than the shortest election timeout. Such a lease would end before another
+        // leader can be elected, and so could expose no bug. How far clocks drift apart is filled in by
+        // `with_clock_drift`.
         let lengths = [None, None, None, Some(timeout.start), Some(timeout.end), Some(4 * timeout.end)];
         let length = draws.pick(&lengths).copied().flatten();
         config.lease = length.map(|length| LeaseConfig { length: ms(length), drift: Duration::ZERO });

@@ -7,7 +7,7 @@ use synod_simulator::{Predicates, Sometimes, Tally};
 
 use super::PaxosNode;
 
-/// Detects the coverage goals. It remembers what each server that is up does as a proposer.
+/// Detects the coverage goals. It remembers the proposer phase of each live server.
 #[derive(Debug, Default)]
 pub(super) struct PaxosCoverage {
     phases: BTreeMap<NodeId, Phase>,

@@ -61,7 +61,8 @@ impl Summary<PaxosNode> for PaxosSummary {
         Line::of(node, note)
     }
 
-    /// Events name ballots and no values. The values are in the messages and records of the step.
+    /// Collects the proposed values from the messages and records of the step, because events name only
+    /// ballots.
     fn watch(&mut self, step: &Step<'_, PaxosNode>, _: Nodes<'_, PaxosNode>) -> Option<Line> {
         let Place::Node(node) = step.place else { return None };
         match &step.what {
