@@ -168,7 +168,7 @@ pub enum CommitEvent {
         /// The lowest ballot that the acceptor still takes part in.
         ballot: Ballot,
     },
-    /// Paxos Commit: a node leads a new ballot, to finish what another began.
+    /// Paxos Commit: a node leads a new ballot, to finish a transaction that has stalled.
     #[event(action = "StartBallot")]
     StartedBallot {
         /// The transaction concerned.
@@ -181,7 +181,8 @@ pub enum CommitEvent {
         /// The transaction concerned.
         txn: TxnId,
     },
-    /// Paxos Commit: a majority promised, and the leader of the ballot proposes what it may.
+    /// Paxos Commit: a majority promised, and the ballot's leader proposes the reported votes, or an abort
+    /// for a participant without one.
     #[event(action = "Propose")]
     Proposed {
         /// The transaction concerned.
@@ -189,8 +190,8 @@ pub enum CommitEvent {
         /// The ballot that this node leads.
         ballot: Ballot,
     },
-    /// A client's call was begun or decided before; it was answered again, or nothing was done. In Paxos
-    /// Commit, nothing is done for another command under the same number.
+    /// The node deduplicated a call that was begun or decided before: it repeated the response, or ignored
+    /// the call. Paxos Commit also ignores a different command under the same call number.
     SawCallAgain {
         /// The transaction concerned.
         txn: TxnId,

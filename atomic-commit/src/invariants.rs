@@ -154,6 +154,7 @@ pub fn stability<N: Protocol>(before: &N, after: &N) -> Checked {
         let reversed = match after.branches().past(txn) {
             Past::Closed(now) => now.decision() != close.decision(),
             Past::Never => true,
+            // A later transaction of the client has replaced the outcome, which is no reversal.
             Past::Forgotten => false,
         };
         if reversed || after.branches().branch(txn).is_some() {

@@ -52,17 +52,17 @@
 //!
 //! # What they share
 //!
-//! A participant is the same in all three: its [lists and locks](Locks), and what it has
-//! [promised](Branches). So are their clients, [events](CommitEvent), and properties. A node plays all roles
-//! at once; where it needs to talk to itself it sends itself a message, so that no rule has a case for "the
-//! coordinator is also a participant".
+//! All three protocols keep the same state at a participant: its [lists and locks](Locks), and its [prepared
+//! branches](Branches). They also share their clients, [events](CommitEvent), and properties. A node plays
+//! all roles at once; where it needs to talk to itself it sends itself a message, so that no rule has a case
+//! for "the coordinator is also a participant".
 //!
 //! # Invariants
 //!
-//! AC1 to AC5 of Bernstein, Hadzilacos & Goodman, as code: [`invariants`] names them, and [`Watch`] follows a
-//! run by what nodes write. Each run of a call refines `tla/atomic-commit/TCommit.tla`, where a participant
-//! is "prepared" while its branch is in [`Branches::prepared`], "committed" or "aborted" as it was closed,
-//! and "working" before.
+//! AC1 to AC5 of Bernstein, Hadzilacos & Goodman, as code: [`invariants`] names them, and [`Watch`] checks
+//! them over a run, from the nodes' records and events. Each run of a call refines
+//! `tla/atomic-commit/TCommit.tla`, where a participant is "prepared" while its branch is in
+//! [`Branches::prepared`], "committed" or "aborted" as it was closed, and "working" before.
 //!
 //! # What is left out
 //!
@@ -70,8 +70,8 @@
 //! snapshot; read-only participants take part in both phases, since releasing a read lock before all
 //! participants have prepared would break two-phase locking. No tree of coordinators, no heuristic decisions,
 //! no presumed commit. The members are fixed. No protocol survives a lost disk: the node would forget its
-//! votes, its decisions, and the names that it has used. Sessions do not expire; in Paxos Commit, an acceptor
-//! that misses a `Forget` keeps those votes.
+//! votes, its decisions, and the transaction ids that it has used. Sessions do not expire; in Paxos Commit,
+//! an acceptor that misses a `Forget` keeps those votes.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

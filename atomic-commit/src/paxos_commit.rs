@@ -25,9 +25,9 @@
 //! retry leads the same transaction to the same outcome. For this, acceptors keep each client's latest
 //! transaction even when every participant has the decision. They drop only earlier ones.
 //!
-//! **A number belongs to one call.** Different operations under the same number are another transaction, and
-//! cannot be confused with the first. A node that knows the first does not begin the second, and votes no on
-//! it.
+//! **Reused call numbers.** Different operations under the same call number are another transaction (a
+//! *rival*), with its own id. A node that knows the first transaction does not begin the rival, and votes no
+//! on it.
 //!
 //! Refines `TCommit`, as two-phase commit does. With F = 0 it *is* two-phase commit: one acceptor, the
 //! coordinator's disk.
@@ -65,10 +65,10 @@ pub struct PaxosCommit {
     /// The majorities of the acceptors.
     pub(crate) quorum: Quorum,
     pub(crate) persistent: Stable<Persistent>,
-    /// As a leader: the transactions that it leads. A crash loses them: others go on, or this node leads them
-    /// again in a later ballot, since it has promised the earlier ones.
+    /// As a leader: the transactions that it leads. A crash loses this state. Other nodes then finish the
+    /// transactions, or this node leads them again in a later ballot, since it has promised the earlier ones.
     pub(crate) leading: BTreeMap<TxnId, Leading>,
-    /// The decisions that a leader holds back from participants who are silent.
+    /// As a leader: the decisions whose retransmission to an unresponsive participant is deferred.
     pub(crate) held_back: HeldBack,
     /// As a participant: the locks of its prepared transactions.
     pub(crate) locks: Locks,
@@ -96,8 +96,8 @@ impl Node for PaxosCommit {
     type Durable = Persistent;
     type View = View;
 
-    /// Prepared transactions are in doubt and keep their locks. Those that this node led are left to
-    /// participants in doubt.
+    /// Recovers from the disk. Prepared transactions are in doubt, and keep their locks. The node does not
+    /// resume the transactions that it led: their prepared participants time out and take over.
     ///
     /// Spec: PaxosCommit!Restart
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {

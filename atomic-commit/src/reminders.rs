@@ -1,10 +1,10 @@
-//! Chooses which participants are reminded of which decision, in three-phase commit and Paxos Commit.
+//! Limits the retransmission of decisions, in three-phase commit and Paxos Commit.
 //!
-//! A decision is sent again until every participant has acknowledged it. While one is down, decisions that it
-//! misses pile up. If each were sent again, the messages would grow with the square of the time. So a silent
-//! participant is reminded of one decision, the earliest that it lacks, and the others are held back. When it
-//! acknowledges anything, it is sent two more for each acknowledgement: it soon has all, and each was sent
-//! once.
+//! A decision is sent again until every participant has acknowledged it. While a participant is down, the
+//! decisions that it misses pile up. Retransmitting them all would make the number of messages quadratic in
+//! the downtime. So an unresponsive participant is sent only the earliest decision that it lacks, and the
+//! others are held back. Each acknowledgement from it then releases two more, as in TCP's slow start, so it
+//! soon has them all, and, unless messages are lost, each held-back decision is resent only once.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -15,19 +15,19 @@ use synod_protocol::NodeId;
 
 use crate::{Config, TxnId};
 
-/// For each participant, the decisions that it lacks and will be reminded of only after an earlier one.
+/// For each participant, the unacknowledged decisions that are not retransmitted until it acknowledges one.
 ///
-/// Invariant: of the decisions that a participant lacks, a timer runs for the earliest.
+/// Invariant: a resend timer runs for the earliest decision that a participant lacks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct HeldBack(BTreeMap<NodeId, BTreeSet<TxnId>>);
 
-/// The longest pause before a silent participant is reminded again, in multiples of the shortest. The pause
-/// grows with the number of decisions that are held back.
+/// The cap on the retransmission backoff, in multiples of `Config::resend`. The backoff grows with the number
+/// of decisions that are held back.
 const LONGEST_PAUSE: usize = 8;
 
 impl HeldBack {
-    /// Returns the servers to which this decision is sent again now: those that wait for it and, by
-    /// `earliest`, lack no earlier decision.
+    /// Returns the `waiting` participants to which this decision is resent now, and holds it back for the
+    /// others. A participant is due if it lacks no earlier decision, according to `earliest`.
     pub(crate) fn due(
         &mut self,
         txn: TxnId,
@@ -54,7 +54,7 @@ impl HeldBack {
         next
     }
 
-    /// Returns how long to wait before these participants are reminded again.
+    /// Returns the delay before the next retransmission to these participants.
     pub(crate) fn pause(&self, config: &Config, expected: &[NodeId]) -> Range<Duration> {
         let held = expected.iter().filter_map(|node| self.0.get(node)).map(BTreeSet::len).max();
         let pause = config.resend * (1 + held.unwrap_or_default()).min(LONGEST_PAUSE) as u32;

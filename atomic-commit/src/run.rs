@@ -5,19 +5,19 @@ use synod_protocol::Digest;
 use crate::{MicroOp, Transaction};
 
 /// A call may be run more than once, and messages about one run must not be mistaken for those of another. So
-/// each run has a name:
+/// each run has an id:
 ///
-/// * In two-phase commit a coordinator that crashed cannot tell a call that comes again from a new one. The
-///   name has the coordinator's **life** (incarnation number) in it.
+/// * In two-phase commit a restarted coordinator cannot tell a retry of an undecided call from a new call.
+///   The id is the coordinator's **life** (incarnation number).
 /// * In three-phase commit a call has one run.
-/// * In Paxos Commit any node may be asked, and must find the same run wherever the call was asked before.
-///   The name is a **digest of what was asked**: a client that uses one number for two commands has asked for
-///   two transactions, each of which is all or nothing by itself.
+/// * In Paxos Commit a client may retry at any node, and every node must derive the same run. The id is a
+///   **digest of the operations**. So two different commands under one call number are two transactions, each
+///   atomic by itself.
 ///
-/// A digest has 31 bits, so that a name stays within 16 bytes. Two commands *of one client under one number*
-/// with the same digest are treated as a retry: participants compare branches, leaders compare participants,
-/// and what differs is ignored; but parts of the two may then be mixed. An accidental collision is unlikely,
-/// but the digest is no defence against a client that searches for one.
+/// A digest has 31 bits, so that a `TxnId` stays within 16 bytes. Two commands *of one client under one
+/// number* with the same digest are treated as a retry: participants ignore a `Prepare` whose branch differs,
+/// and leaders ignore a call whose participants differ, but parts of the two commands may still be mixed. An
+/// accidental collision is unlikely, but the digest is no defence against a client that searches for one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Run(pub(crate) u32);
@@ -28,7 +28,7 @@ const IS_DIGEST: u32 = 1 << 31;
 impl Run {
     /// The run of a call that can have only one.
     pub const ONLY: Run = Run(0);
-    /// The highest life that a name can represent.
+    /// The highest life that a run can represent.
     pub const LAST_LIFE: u32 = IS_DIGEST - 1;
     pub(crate) const MIN: Run = Run(0);
     pub(crate) const MAX: Run = Run(u32::MAX);
@@ -38,10 +38,9 @@ impl Run {
         Run(if incarnation < IS_DIGEST { incarnation } else { Run::LAST_LIFE })
     }
 
-    /// Returns the run that is named by what the client asks for: a digest of its operations, in their order.
-    /// It goes over the network, so it must be the same on every machine and in every build: it is made of
-    /// the kind, the key and the value of each operation, and of nothing that depends on how they lie in
-    /// memory.
+    /// Returns the run of a Paxos Commit transaction: a digest of its operations, in their order. The digest
+    /// is sent to other nodes, so it must be the same on every machine and in every build. It therefore
+    /// covers only the kind, key and value of each operation, and does not depend on their memory layout.
     pub fn asking(transaction: &Transaction) -> Run {
         let mut digest = Digest::new(0);
         for op in &transaction.0 {
@@ -60,7 +59,7 @@ impl Run {
         Run((core::hash::Hasher::finish(digest) >> 32) as u32 | IS_DIGEST)
     }
 
-    /// Returns the life of the coordinator that names this run; `None` if a digest names it.
+    /// Returns the coordinator's incarnation number, or `None` if this run is a digest.
     pub const fn life(self) -> Option<u32> {
         if self.0 < IS_DIGEST { Some(self.0) } else { None }
     }

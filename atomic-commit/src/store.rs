@@ -33,11 +33,11 @@ pub struct Branches {
     lists: BTreeMap<Key, List>,
     /// The transactions on which it voted yes, and whose decision it does not know.
     prepared: BTreeMap<TxnId, Arc<Branch>>,
-    /// The latest transaction of each client that ended here. A branch of an earlier one that was not
-    /// prepared by then will not be: so a message that the network repeats prepares nothing twice.
+    /// The latest transaction of each client that ended here. The participant no longer prepares the client's
+    /// earlier transactions, so a duplicated `Prepare` prepares nothing twice.
     closed: BTreeMap<ClientId, (TxnId, Close)>,
-    /// Other transactions that ended here under the same number as the latest one, because the client asked
-    /// for several things under one number. They are dropped when a later one ends.
+    /// Other transactions that ended here under the same number as the latest one, because the client reused
+    /// the number for different operations. They are dropped when a later one ends.
     rivals: BTreeMap<TxnId, Close>,
 }
 
@@ -156,7 +156,7 @@ impl Branches {
     }
 
     /// Returns the latest transaction of each client that ended here, and how it ended. There are several if
-    /// the client asked for several things under one number.
+    /// the client reused a call number for different operations.
     pub fn closed(&self) -> impl Iterator<Item = (TxnId, Close)> {
         self.closed.values().copied().chain(self.rivals.iter().map(|(txn, close)| (*txn, *close)))
     }

@@ -20,18 +20,18 @@
 //!
 //! # The assumption
 //!
-//! A node that is silent has crashed. That requires links that lose nothing between nodes that are up, and a
-//! bound on how long a message and an fsync take, well below [`Config::patience`](crate::Config::patience).
-//! **A partition breaks it**: each side considers the other dead. A side with a pre-committed node commits,
-//! while a side where all are uncertain aborts. `tests/dialogues/d09_a_partition.txt` shows it, and
-//! `synod sweep 3pc --faults partition` finds it.
+//! The protocol assumes that a node that does not reply in time has crashed. This requires links that lose
+//! nothing between nodes that are up, and a bound on how long a message and an fsync take, well below
+//! [`Config::patience`](crate::Config::patience). **A partition breaks it**: each side considers the other
+//! dead. A side with a pre-committed node commits, while a side where all are uncertain aborts.
+//! `tests/dialogues/d09_a_partition.txt` shows it, and `synod sweep 3pc --faults partition` finds it.
 //!
 //! # Recovery
 //!
 //! A restarted node may have missed messages, and counts as failed in the transactions that it took part in
-//! before. It decides nothing, and asks for the decision. Only if *all* nodes of the transaction were down,
-//! and all are back, is it certain that none knows more. Then a transaction that is pre-committed anywhere
-//! commits, and any other aborts.
+//! before. It does not take over, and only asks for the decision. The exception is a total failure: if *all*
+//! nodes of the transaction were down and have restarted, their replies show everything that any node knows.
+//! Then a transaction that is pre-committed anywhere commits, and any other aborts.
 //!
 //! Refines `TCommit`: `rmState` as in two-phase commit; a pre-committed participant is "prepared".
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -70,7 +70,7 @@ pub struct ThreePhase {
     pub(crate) callers: BTreeMap<TxnId, Caller>,
     /// As a coordinator: the participants that have not yet acknowledged a decision.
     pub(crate) unacknowledged: BTreeMap<TxnId, BTreeSet<NodeId>>,
-    /// The decisions that a coordinator holds back from participants who are silent.
+    /// As a coordinator: the decisions whose retransmission to an unresponsive participant is deferred.
     pub(crate) held_back: HeldBack,
     /// The answers of other nodes about transactions that this node took over, or asks about after a crash.
     pub(crate) asking: BTreeMap<TxnId, Asking>,
@@ -89,8 +89,8 @@ pub enum Timer {
     /// The coordinator resends a decision to the participants for which it is the earliest unacknowledged
     /// one.
     Resend(TxnId),
-    /// A participant that voted yes has heard nothing for too long, and takes over. Or a node came back, and
-    /// asks the others.
+    /// A participant that voted yes has heard nothing for too long, and takes over. At a restarted node, the
+    /// timer makes it ask the others for the decision.
     Doubt(TxnId),
     /// A node that asked for the others' states times out, and considers the silent ones failed.
     Conclude(TxnId),

@@ -86,14 +86,14 @@ impl TxnId {
     }
 
     /// Returns whether `other` is an earlier call of the same client, or a run in an earlier life. A
-    /// participant that has ended this one will not vote on it.
+    /// participant that has ended `self` will not vote on `other`.
     pub fn outdates(self, other: TxnId) -> bool {
         self.client == other.client
             && (self.number > other.number || self.number == other.number && self.run.outdates(other.run))
     }
 
     /// Returns whether `other` is another transaction under the same number: a second run of the call, or
-    /// another call.
+    /// different operations for which the client reused the number.
     pub fn is_rival_of(self, other: TxnId) -> bool {
         (self.client, self.number) == (other.client, other.number) && self.run != other.run
     }
@@ -173,8 +173,8 @@ impl fmt::Display for Transaction {
     }
 }
 
-/// `c1.7`, and `c1.7/3` in the third life of its coordinator. A run that is named by a digest is left out,
-/// since it means nothing to a reader.
+/// `c1.7`, and `c1.7/3` in the third life of its coordinator. A run that is a digest is left out, since it
+/// means nothing to a reader.
 impl fmt::Display for TxnId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{}", self.client, self.number)?;
@@ -185,7 +185,7 @@ impl fmt::Display for TxnId {
     }
 }
 
-/// `Debug` prints a name as `Display` does, because timers are printed with `Debug` and have to fit into a
+/// `Debug` prints an id as `Display` does, because timers are printed with `Debug` and have to fit into a
 /// line.
 impl fmt::Debug for TxnId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -81,8 +81,8 @@ impl Node for TwoPhase {
     type Durable = Persistent;
     type View = View;
 
-    /// Commits are sent again, prepared transactions are in doubt and keep their locks, and all others were
-    /// aborted.
+    /// Recovers from the disk. Logged commits are resent, and prepared transactions are in doubt and keep
+    /// their locks. Transactions that were still collecting votes are aborted.
     ///
     /// Spec: PresumedAbort!Restart
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {
@@ -103,6 +103,7 @@ impl Node for TwoPhase {
         };
 
         out.note(CommitEvent::Restarted { life: node.persistent.life.saturating_add(1) });
+        // The new incarnation number gives a retried call a different id than its run before the crash.
         node.persistent.write(Record::Booted, out);
 
         for (txn, _) in node.persistent.branches.prepared() {

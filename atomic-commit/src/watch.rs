@@ -40,9 +40,9 @@ pub struct Watch<N> {
 #[derive(Clone, Debug, Default)]
 struct Facts {
     participants: Option<Arc<[NodeId]>>,
-    /// The participants that voted yes, each with the number of records that its vote needs.
+    /// The participants that voted yes, each with the record count at which its vote is durable.
     yes: BTreeMap<NodeId, u64>,
-    /// Each node's decision in each of its roles, after the number of records that the decision needs.
+    /// Each node's decision in each of its roles, with the record count at which the decision is durable.
     decisions: BTreeMap<(NodeId, Role), (u64, Decision)>,
     /// The participants whose yes each coordinator has.
     heard: BTreeMap<NodeId, BTreeSet<NodeId>>,
@@ -58,7 +58,7 @@ enum Role {
 #[derive(Clone, Debug, Default)]
 struct Disk {
     written: u64,
-    /// The transaction of each fact that is not durable yet, after the number of records that the fact needs.
+    /// For each fact that is not durable yet, the record count at which it will be, and its transaction.
     unsynced: VecDeque<(u64, TxnId)>,
     /// The votes that the node accepted and a crash may undo.
     accepted: VecDeque<Acceptance>,
@@ -128,7 +128,8 @@ impl<N: Protocol> Watch<N> {
     fn observe_effects(&mut self, id: NodeId, effects: &[Effect<N>]) -> Checked {
         for effect in effects {
             let disk = self.disks.entry(id).or_default();
-            // A fact in a record needs this record, and a fact in an event those before it.
+            // A fact in a record is durable with that record. A fact in an event is durable with the records
+            // written before the event.
             if matches!(effect, Effect::Persist(_)) {
                 disk.written += 1;
             }

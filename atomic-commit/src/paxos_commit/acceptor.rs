@@ -1,9 +1,9 @@
 //! The acceptor promises ballots and accepts votes. Together, the acceptors are a memory that survives any
 //! single crash.
 //!
-//! An acceptor that forgot a transaction looks the same as one that never heard of it. To remember which
-//! transactions it never heard of would take memory that grows with all that the network loses. So an
-//! acceptor asks the leader before it takes part in an old transaction (`PaxosCommit::on_phase_1a`).
+//! An acceptor that forgot a transaction looks the same as one that never heard of it. Telling the two cases
+//! apart would take memory that grows with the number of lost messages. So an acceptor asks the leader before
+//! it takes part in an old transaction (`PaxosCommit::on_phase_1a`).
 //!
 //! A transaction is *over* when every participant has its decision on disk. It is *outdated* here if this
 //! acceptor has no state for it, and has dropped a call of the same client with the same or a higher number.
@@ -50,9 +50,9 @@ impl PaxosCommit {
     ///    one of them is prepared, no acceptor has dropped anything.
     /// 2. The leader was prepared when it received `Outdated`. This acceptor had no state when it sent that,
     ///    so it had never had any until then.
-    /// 3. Since then it can have gained state, and dropped it, only by taking the transaction up as it does
-    ///    here. That increments `taken_up`. So if `taken_up` is unchanged, this acceptor has still never had
-    ///    any state.
+    /// 3. Since then the acceptor can have gained state, and dropped it, only by accepting `not_over` as it
+    ///    does here, or by leading a ballot itself. Either increments `taken_up`. So if `taken_up` is
+    ///    unchanged, this acceptor has still never had any state.
     ///
     /// It is not enough that the leader was prepared. Its message may be late, and arrive after the
     /// transaction is over and dropped.
@@ -117,6 +117,7 @@ impl PaxosCommit {
         if !may_propose || !is_known(&leader) || !votes.keys().all(is_known) {
             return out.note(nonsense);
         }
+        // A proposal without votes is malformed. The event below names only the first participant.
         let Some(of) = votes.keys().next().copied() else { return out.note(nonsense) };
 
         let Some(ballots) = self.ballots(txn) else { return out.note(CommitEvent::IgnoredStale { txn }) };

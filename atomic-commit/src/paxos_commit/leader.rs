@@ -81,6 +81,7 @@ impl PaxosCommit {
         // A retry waits for the outcome of the transaction that this node already leads.
         if let Some(leading) = self.leading.get_mut(&txn) {
             out.note(CommitEvent::SawCallAgain { txn });
+            // Different participants mean different operations with the same digest, which are no retry.
             if participants.as_deref() != Some(&*leading.participants) {
                 return;
             }
@@ -269,7 +270,8 @@ impl PaxosCommit {
 
 /// Later ballots.
 impl PaxosCommit {
-    /// A participant in doubt leads its transaction to an end: it never decides alone.
+    /// Makes a participant in doubt a leader of its transaction. It may not decide alone, so it runs a new
+    /// ballot to learn or force the outcome.
     ///
     /// Spec: PaxosCommit!Ask
     pub(crate) fn take_over(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -408,7 +410,7 @@ impl PaxosCommit {
 
     /// An acceptor cannot tell whether it has forgotten the transaction or never heard of it. If this node is
     /// prepared, it knows that the transaction is not over, and says so, since this acceptor may be needed
-    /// for a majority. If it is not prepared, it has no reason to go on. The answer repeats the acceptor's
+    /// for a majority. If this node is not prepared, it stops leading. The answer repeats the acceptor's
     /// counter `taken_up`, by which the acceptor recognises an answer that comes too late.
     ///
     /// Spec: PaxosCommitForgets!Vouch

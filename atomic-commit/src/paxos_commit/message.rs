@@ -44,12 +44,12 @@ pub enum Body {
         /// The ballot that the sender leads.
         ballot: Ballot,
         /// The answer to [`Outdated`](Body::Outdated), with its `taken_up`: the transaction is not over. The
-        /// leader is prepared, and was when it heard `Outdated`.
+        /// leader knows this because it was still prepared when it received `Outdated`.
         not_over: Option<u64>,
     },
-    /// An acceptor's promise. Transaction and ballot tie it to its `Phase1a`. No crash makes a leader begin a
-    /// ballot twice, because its own promise is durable before it asks. A lost disk would, and the protocol
-    /// does not survive one.
+    /// An acceptor's promise. The transaction id and the ballot identify the `Phase1a` that it answers. A
+    /// leader never begins a ballot twice, even after a crash, because its own promise is durable before it
+    /// asks. Only a lost disk could repeat a ballot, and the protocol does not tolerate one.
     Phase1b {
         /// Echoes the ballot of the request.
         ballot: Ballot,
@@ -66,26 +66,27 @@ pub enum Body {
         /// The node that counts the `Phase2b` replies.
         leader: NodeId,
     },
-    /// An acceptor has these votes on disk. An instance has one vote in a ballot, so this is true however
-    /// late it comes. Any number of leaders may count it in ballot 0, where the participant's own record
-    /// keeps its vote the same.
+    /// An acceptor has these votes on disk. An instance has only one vote in each ballot, so a delayed copy
+    /// of this message is still valid. Any number of leaders may count it in ballot 0, where the
+    /// participant's own record keeps its vote the same.
     Phase2b {
         /// The ballot in which the votes were proposed.
         ballot: Ballot,
         /// The value of each participant's instance of Paxos.
         votes: Votes,
     },
-    /// An acceptor has promised a later ballot: the leader of this one need not wait.
+    /// An acceptor rejects a request, because it has promised a later ballot. The leader's next ballot will
+    /// be higher than that one.
     Promised {
         /// The later ballot.
         ballot: Ballot,
     },
-    /// An acceptor has forgotten calls of this client with this number or a higher one. It has nothing of
-    /// this transaction, and cannot tell whether it ever had: it takes part only if it hears that the
-    /// transaction is not over.
+    /// An acceptor has forgotten calls of this client with this number or a higher one. It has no state for
+    /// this transaction, and cannot tell whether it ever had any. It takes part only if the leader confirms
+    /// that the transaction is not over.
     ///
-    /// `taken_up` ties the leader's answer to this message. It is durable, and grows whenever a late answer
-    /// could do harm.
+    /// The leader's answer echoes `taken_up`. This durable counter grows whenever the acceptor creates state
+    /// for an outdated transaction, so the acceptor can reject an answer that is stale.
     Outdated {
         /// How often the acceptor has taken part in an outdated transaction until now.
         taken_up: u64,
@@ -98,7 +99,7 @@ pub enum Body {
     /// at any time.
     Ack,
     /// All participants have the decision on disk, so acceptors may forget the transaction when its client
-    /// has made a later call. The transaction's name ties it to the acknowledgements, and it stays true
-    /// however late it comes. An acceptor that has nothing of the transaction ignores it.
+    /// has made a later call. The message names the transaction that was acknowledged, so a delayed copy is
+    /// still valid. An acceptor without state for the transaction ignores it.
     Forget,
 }

@@ -40,7 +40,8 @@ impl PaxosCommit {
 
         match branches.past(txn) {
             Past::Closed(Close::Refused) => return self.vote(from, txn, Vote::Aborted, out),
-            // This node no longer knows its vote in ballot 0. The acceptors do.
+            // This node can no longer repeat its vote of ballot 0, so a leader must get it from the
+            // acceptors.
             Past::Closed(Close::Committed | Close::Aborted) | Past::Forgotten => {
                 return out.note(CommitEvent::IgnoredStale { txn });
             }

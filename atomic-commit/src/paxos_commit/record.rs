@@ -107,15 +107,15 @@ impl Durable for Persistent {
 }
 
 impl Persistent {
-    /// Returns whether the client has made later calls, and this acceptor has nothing of this one: it has
+    /// Returns whether the client has made later calls, and this acceptor has no state for this one: it has
     /// forgotten the transaction, or never heard of it.
     pub fn is_outdated(&self, txn: TxnId) -> bool {
         !self.ballots.contains_key(&txn)
             && self.forgotten.get(&txn.client).is_some_and(|up_to| txn.number <= *up_to)
     }
 
-    /// Returns the acceptor's state for a transaction, and creates it if needed. That counts in `taken_up` if
-    /// the transaction was outdated.
+    /// Returns the acceptor's state for a transaction, and creates it if needed. Creating state for an
+    /// outdated transaction increments `taken_up`.
     fn take_part(&mut self, txn: TxnId) -> &mut Ballots {
         if self.is_outdated(txn) {
             self.taken_up += 1;
@@ -127,9 +127,9 @@ impl Persistent {
         self.ballots.range(txn.of_client())
     }
 
-    /// Forgets the client's earlier calls that are over, since it will not ask for them again. Other
-    /// transactions under the same number are kept: if one were forgotten, a node that is asked for it again
-    /// would begin it again.
+    /// Forgets the client's earlier calls that are over, since it will not ask for them again. Rivals, which
+    /// have the same call number as `txn`, are kept: a node that had forgotten one would begin it again on a
+    /// retry.
     ///
     /// Spec: PaxosCommitForgets!GoOn
     fn forget_earlier(&mut self, txn: TxnId) {

@@ -32,13 +32,14 @@ pub(crate) struct Proposal {
 }
 
 impl Tally {
-    /// Counts what this acceptor holds, and checks that no instance has chosen both yes and no.
+    /// Counts this acceptor's accepted votes, and checks that no instance has chosen both yes and no.
     ///
-    /// This is for a checker that calls it after each step and boot of a node, and sees no crashes. A node
-    /// that is down may have lost what it accepted last, so that counts again only when it is back.
+    /// This method is for a checker that calls it after each step and boot of a node, and is not told of
+    /// crashes. A node that is down may have lost its latest acceptances, so it counts towards a majority
+    /// again only after it has restarted.
     ///
     /// # Errors
-    /// The violation, if an instance has.
+    /// The violation, if an instance has chosen both.
     pub fn follow<N: Protocol>(&mut self, id: NodeId, node: &N, is_up: impl Fn(NodeId) -> bool) -> Checked {
         let Some(acceptor) = node.acceptor() else { return Ok(()) };
 
@@ -125,7 +126,7 @@ impl Tally {
         txn: TxnId,
         counts: &impl Fn(NodeId) -> bool,
     ) -> Checked {
-        // Proposals are ordered by participant, and the noes come first.
+        // Proposals are sorted by participant, with no before yes. So two conflicting votes are adjacent.
         let chosen = || self.chosen(node, txn, counts);
         let Some((no, yes)) = chosen().zip(chosen().skip(1)).find(|(a, b)| a.of == b.of && a.yes != b.yes)
         else {

@@ -69,7 +69,8 @@ pub struct Manager<P, R: Resource> {
     id: NodeId,
     node: P,
     resource: R,
-    /// The transactions that are prepared in the resource. After an error, they are unknown.
+    /// The transactions that are prepared in the resource. `None` after a boot or an error, until recovery
+    /// has listed them.
     prepared: Option<BTreeSet<TxnId>>,
     /// The commits that the node has acknowledged, and the resource has not confirmed.
     deferred_commits: BTreeSet<TxnId>,
@@ -289,7 +290,9 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
             }
         }
 
-        // The protocol forgets an acknowledged commit, and recovery would then presume an abort.
+        // The resource has failed, and may lack this commit. The node acknowledges it anyway, and the
+        // protocol then forgets it, so recovery would presume an abort. The manager therefore logs the commit
+        // itself.
         if self.prepared.is_none() && decision == Decision::Commit {
             self.deferred_commits.insert(txn);
             out.push(Effect::Persist(Record(Change::DeferredCommit(txn))));
@@ -303,7 +306,8 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
         out.push(Effect::SetTimer(Timer::Recover, resend..resend * 2));
     }
 
-    /// Finds out what the resource has prepared, unless that is known.
+    /// Reconciles the resource with the log after a boot or an error. Does nothing if the resource's state is
+    /// known.
     fn recover(&mut self, out: &mut Vec<Effect<P, R>>) {
         if self.prepared.is_some() {
             return;

@@ -43,8 +43,8 @@ pub trait Handlers: Protocol {
     /// Returns whether a message tells how participants have voted.
     fn reports_votes(message: &Self::Message) -> bool;
 
-    /// Returns the transaction whose votes or response the node may send after a restart, because of this
-    /// record.
+    /// Returns a transaction if this record lets the node send its votes or its response after a restart. The
+    /// manager must then store the votes' outputs with the record.
     fn stores_votes(record: &Self::Record) -> Option<TxnId>;
 }
 

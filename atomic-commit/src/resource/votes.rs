@@ -1,8 +1,8 @@
 //! The outputs and reasons of the votes that a node has heard, from which it answers clients.
 //!
-//! The protocols see only yes and no. The rest of a vote goes with each message and record that has the vote,
-//! so a node that can decide also has every output. A participant's vote is durable before it leaves, so all
-//! copies are equal.
+//! The protocols see only yes and no. A vote's output or refusal is attached to each message and record that
+//! carries the vote, so a node that can decide also has every output. A participant's vote is durable before
+//! it leaves, so all copies are equal.
 use alloc::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -27,15 +27,16 @@ impl<V: Clone> Votes<V> {
             return;
         }
 
-        // The iterator removes only the entries that it yields.
+        // Drop the client's earlier transactions. `extract_if` is lazy, so the empty loop has to drive it.
         for _ in self.0.extract_if(txn.of_client(), |other, _| txn.outdates(*other)) {}
         self.0.entry(txn).or_default().extend(votes);
     }
 
     /// Returns the votes that go with a message or a record about `txn`.
     ///
-    /// If a later transaction has replaced them, the result names that one. The receiver then drops its votes
-    /// on `txn` too, and so never builds a response from a part of them.
+    /// If a later transaction of the client has replaced these votes, the result names that transaction
+    /// instead. The receiver then drops its own votes on `txn`, and so never builds a response from an
+    /// incomplete set.
     pub(super) fn on(&self, txn: TxnId) -> (TxnId, BTreeMap<NodeId, V>) {
         match self.later_than(txn) {
             Some(later) => (later, BTreeMap::new()),

@@ -29,12 +29,12 @@ pub(crate) struct Leading {
 
 impl ThreePhase {
     /// Begins a transaction, and logs that. Participants can commit without their coordinator, so a call that
-    /// comes again after a crash must not be begun again, however little this node has heard of it since.
+    /// is retried after a crash must not be begun again, even if this node has no decision on it.
     ///
     /// No other call of the client is begun before this one is decided. Participants keep only the latest
-    /// outcome of each client: after a later call, they could no longer report the state of this one. But if
-    /// all prepared participants were down, they need that answer from every node. Once it is decided, the
-    /// decision is on disk here, and is sent until all have it.
+    /// outcome of each client: after a later call, they could no longer report the state of this one. But
+    /// recovery from a total failure needs that report from every node. Once the call is decided, no report
+    /// is needed: the decision is on disk here, and is resent until all have it.
     ///
     /// Spec: ThreePhase!Begin
     pub(crate) fn on_transaction(
@@ -161,9 +161,10 @@ impl ThreePhase {
         }
     }
 
-    /// Aborts if a vote is missing: that participant has failed, or will be told. Commits if only an
-    /// acknowledgement of the pre-commit is missing: that participant has *failed*, by the assumption that
-    /// the network is synchronous, and the others commit without it.
+    /// Handles the coordinator's timeout. If a vote is missing, the transaction aborts, which is safe whether
+    /// that participant has failed or is only slow. If only an acknowledgement of the pre-commit is missing,
+    /// the transaction commits: in a synchronous network that participant has *failed*, and the others commit
+    /// without it.
     pub(crate) fn on_vote_or_ack_timeout(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         match self.leading.get(&txn) {
             Some(Leading { pre_committed: None, .. }) => self.decide(txn, Decision::Abort, out),

@@ -20,11 +20,11 @@ pub struct ThreePhaseMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Standing {
-    /// It voted yes, or coordinates, and does not know whether all voted yes.
+    /// The node voted yes or is the coordinator, and does not know whether all voted yes.
     Uncertain,
-    /// It knows that all voted yes.
+    /// The node knows that all voted yes.
     PreCommitted,
-    /// It knows the final outcome.
+    /// The node knows the final outcome.
     Decided(Decision),
 }
 
@@ -36,26 +36,26 @@ pub enum Body {
     Prepare(Arc<Branch>),
     /// A yes vote, with the results of the branch's reads.
     ///
-    /// The transaction's name ties a vote to its `Prepare`. A call is begun once, because its beginning is
-    /// durable before the `Prepare` leaves. Only a lost disk repeats a name, and the protocol does not
-    /// survive one.
+    /// The transaction id identifies the `Prepare` that the vote answers. A call is begun only once, because
+    /// the coordinator logs it before sending `Prepare`. Only a lost disk could repeat an id, and the
+    /// protocol does not tolerate one.
     VoteYes {
         /// The list that each read saw, in the order of the operations.
         reads: Vec<List>,
     },
-    /// No. It is tied to its transaction as a yes is. The refusal is durable before it leaves, so the sender
-    /// never votes yes.
+    /// A no vote, matched to its `Prepare` by the transaction id. The refusal is durable before it is sent,
+    /// so the sender never votes yes.
     VoteNo,
     /// All voted yes.
     PreCommit,
-    /// A participant has the pre-commit on disk. It is tied to its transaction as a vote is, and stays true
-    /// however late it comes.
+    /// A participant has the pre-commit on disk. Transaction ids are never reused, so a delayed copy is still
+    /// valid.
     PreAck,
     /// The decision: apply the branch, and release its locks.
     Commit,
     /// The decision: discard the branch, and release its locks.
     Abort,
-    /// A participant has the decision on disk. That, too, stays true however late it comes.
+    /// A participant has the decision on disk. A delayed copy is still valid.
     Ack,
     /// A node that took over or restarted asks for the state of the transaction.
     AskState {
@@ -64,9 +64,9 @@ pub enum Body {
     },
     /// The answer to `AskState`: the sender's state, and whether it was down since it took part.
     ///
-    /// Only time ties it to its request: an answer to an earlier question about the transaction would count
-    /// as well. The protocol assumes a synchronous network, in which each answer arrives before its receiver
-    /// concludes or asks again.
+    /// The message has no request id, so an answer to an earlier `AskState` for the same transaction would
+    /// count as well. The protocol assumes a synchronous network, in which each answer arrives before its
+    /// receiver concludes or asks again.
     State {
         /// How far the transaction has come at the sender.
         standing: Standing,

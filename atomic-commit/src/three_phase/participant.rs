@@ -33,8 +33,8 @@ impl ThreePhase {
         }
 
         let holder = self.locks.conflict(&branch.ops);
-        // If this node began the transaction in an earlier life, it counts as failed, and promises nothing
-        // more.
+        // Vote no on a lock conflict, or if this node began the transaction before it restarted. It then
+        // counts as failed in this transaction, and must not prepare.
         if holder.is_some() || self.recovered.contains(&txn) {
             self.refuse(txn, holder, out);
             return self.send(from, txn, Body::VoteNo, out);
@@ -56,9 +56,9 @@ impl ThreePhase {
         self.persistent.write(Record::Branch(BranchRecord::Refused { txn }), out);
     }
 
-    /// Returns whether this node takes part. The coordinator looks at its record of the transaction. If it
-    /// has none, all participants have the decision already, and the answer is no. Any other node takes part
-    /// in every transaction that it is asked about.
+    /// Returns whether this node is a participant of the transaction. The coordinator looks it up in its
+    /// record. Without a record it returns `false`, because all participants already have the decision. Any
+    /// other node is asked only about transactions in which it takes part.
     pub(crate) fn takes_part(&self, txn: TxnId) -> bool {
         let begun = self.persistent.begun.get(&txn);
         begun.map_or(!self.coordinates(txn), |begun| begun.participants.contains(&self.id))
@@ -91,9 +91,9 @@ impl ThreePhase {
         }
     }
 
-    /// Applies a commit, unless no correct node can have sent it. If this node takes part, no node commits
-    /// before it has voted. If it coordinates, no node commits before it has logged that all voted yes, which
-    /// it does before any node can pre-commit.
+    /// Applies a commit, unless no correct node can have sent it. A commit is impossible before this
+    /// participant has voted. It is also impossible before this coordinator has logged that all voted yes,
+    /// because every pre-commit follows that record.
     pub(crate) fn on_commit(&mut self, from: NodeId, txn: TxnId, out: &mut Effects<Self>) {
         let begun = self.persistent.begun.get(&txn);
         let is_too_soon = begun.is_some_and(|begun| begun.response.is_none());

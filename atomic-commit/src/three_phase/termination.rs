@@ -33,9 +33,10 @@ impl ThreePhase {
     /// Asks all others for their states, after a participant has timed out and considers the coordinator
     /// failed. A restarted node asks too, but may conclude less from the replies.
     ///
-    /// A coordinator may take part itself, and crash when only one of its two roles knows the decision: it
-    /// refused its own request, or was told the decision and wrote one record of two. Then it need not ask,
-    /// but it must carry out the decision in both roles, or its client would never be answered.
+    /// A coordinator may also be a participant, and may crash when only one of the two roles has the decision
+    /// on disk: it had refused its own `Prepare`, or had received the decision and written only the first of
+    /// two records. Such a node need not ask, but must apply the decision in both roles, or its client would
+    /// never get a response.
     ///
     /// Spec: ThreePhase!TakeOver, ThreePhase!Ask, ThreePhase!Learn
     pub(crate) fn take_over(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -97,8 +98,8 @@ impl ThreePhase {
         as_coordinator.max(as_participant)
     }
 
-    /// Reports the transaction's state. A participant that has not voted refuses now. That decides it: no
-    /// node has committed, or ever will.
+    /// Reports the transaction's state. A participant that has not voted refuses now. The refusal aborts the
+    /// transaction, because no node can commit without this vote.
     ///
     /// Spec: ThreePhase!TellState, ThreePhase!Refuse
     pub(crate) fn on_ask_state(
@@ -155,7 +156,8 @@ impl ThreePhase {
         }
     }
 
-    /// Draws the conclusion when the time to answer is over: a node that has not answered has failed.
+    /// Applies the termination rule to the collected states when the timeout expires. A node that has not
+    /// answered counts as failed.
     ///
     /// Spec: ThreePhase!StartPreCommit, ThreePhase!SpreadPreCommit, ThreePhase!Learn
     pub(crate) fn conclude(&mut self, txn: TxnId, out: &mut Effects<Self>) {

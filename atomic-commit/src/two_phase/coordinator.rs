@@ -24,13 +24,15 @@ pub(crate) struct Voting {
 }
 
 impl TwoPhase {
-    /// Nothing is written at the beginning: a coordinator that crashes before its commit record has aborted.
+    /// Begins a transaction. Nothing is logged yet, because a crash of the coordinator before its commit
+    /// record means abort.
     ///
-    /// A call that comes twice runs once. While it runs, it is in `voting`. Once it is decided, it is in the
-    /// sessions, which are written in the very record that commits, or before the client is told of an abort.
-    /// If neither knows it, then no commit and no response was ever sent. It runs, under a name with the
-    /// present life, so that no message about an earlier run can be taken for one about this. (With the same
-    /// name, a late "abort" of the first run could reach a participant that is prepared in the second.)
+    /// Retries are deduplicated. A running call is in `voting`. A decided call is in the sessions, which are
+    /// updated by the commit record itself, or before the client is told of an abort. If the call is in
+    /// neither, no commit and no response was ever sent, so it can run. Its id contains the current
+    /// incarnation number, so a message about an earlier run cannot be mistaken for one about this run. (With
+    /// the same id, a late `Abort` of the first run could reach a participant that is prepared in the
+    /// second.)
     ///
     /// Spec: PresumedAbort!Begin
     pub(crate) fn on_transaction(

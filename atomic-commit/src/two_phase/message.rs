@@ -1,7 +1,7 @@
 //! The messages between coordinators and participants.
 //!
-//! A transaction's name is its `TxnId`: the client, the call number, and the coordinator's incarnation number
-//! (its "life").
+//! Each message carries a `TxnId`: the client, the call number, and the coordinator's incarnation number (its
+//! "life").
 use alloc::{sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -27,28 +27,27 @@ pub enum Body {
     Prepare(Arc<Branch>),
     /// A yes vote, with the results of the branch's reads.
     ///
-    /// The transaction's name ties a vote to its `Prepare`. The name has the coordinator's life in it, which
-    /// is durable before the `Prepare` leaves, and a call runs once in a life. Only a lost disk repeats a
-    /// name, and the protocol does not survive one.
+    /// The transaction id identifies the `Prepare` that the vote answers. The id contains the coordinator's
+    /// incarnation number, which is durable before `Prepare` is sent, and a call runs only once in each
+    /// incarnation. Only a lost disk could repeat an id, and the protocol does not tolerate one.
     VoteYes {
         /// The list that each read saw, in the order of the operations.
         reads: Vec<List>,
     },
-    /// No. It is tied to its transaction as a yes is. The refusal is durable before it leaves, so the sender
-    /// never votes yes.
+    /// A no vote, matched to its `Prepare` by the transaction id. The refusal is durable before it is sent,
+    /// so the sender never votes yes.
     VoteNo,
-    /// The decision, also as the answer to `Inquire`. The transaction's name ties it to the question. A
-    /// commit is durable before it is sent, so it stays true however late it comes.
+    /// The decision to commit. It also answers an `Inquire` with the same transaction id. A commit is durable
+    /// before it is sent, so a delayed copy is still valid.
     Commit,
-    /// The decision, also as the answer to `Inquire`, tied to the question as `Commit` is.
+    /// The decision to abort. It also answers an `Inquire` with the same transaction id.
     ///
-    /// A coordinator also presumes it for a commit that it has forgotten, if the question was late. That does
-    /// no harm: it forgets only when every participant has the commit on disk, and a participant that is not
-    /// prepared ignores an abort.
+    /// A coordinator also sends `Abort` for a commit that it has forgotten, if the `Inquire` was delayed.
+    /// This is harmless: the coordinator forgets a commit only when every participant has the commit on disk,
+    /// and a participant that is not prepared ignores an abort.
     Abort,
     /// A participant has the commit on disk. (An abort is not acknowledged: a participant that missed it
-    /// asks, and is told the same.) It is tied to its transaction as a vote is, and stays true however late
-    /// it comes.
+    /// asks, and is told the same.) Transaction ids are never reused, so a delayed copy is still valid.
     Ack,
     /// A participant in doubt asks the coordinator and the other participants.
     Inquire,

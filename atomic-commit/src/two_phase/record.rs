@@ -9,8 +9,8 @@ use crate::{Branches, Response, Sessions, TxnId, Why, store::BranchRecord};
 /// A node's durable state, of both its roles.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Persistent {
-    /// The node's incarnation number, which counts its boots. It makes the names of its transactions unique:
-    /// one that was begun in an earlier life is never mistaken for the same call begun again.
+    /// The node's incarnation number, which counts its boots. It makes transaction ids unique, so a run from
+    /// before a restart is never mistaken for a retry of the same call.
     pub life: u32,
     /// As a coordinator: committed transactions with their participants, until all of these are known to have
     /// the commit on disk. There is no such table of aborts, nor of transactions under way: what is not here
@@ -37,8 +37,8 @@ pub enum Record {
         /// The client's response to a commit, with the results of its reads.
         response: Response,
     },
-    /// An abort, written for the client and not for the participants: the client is told that nothing was
-    /// done, and its request may still be on its way a second time.
+    /// An abort. Participants do not need this record, but the client's session does: the client is told that
+    /// nothing was done, so a delayed duplicate of its request must not run.
     Aborted {
         /// The transaction concerned.
         txn: TxnId,
