@@ -1,8 +1,9 @@
 //! Turns a log of release 0.1.1c into ledgers. Such a log has the records of one `Manager` for each
 //! resource.
 //!
-//! All those logs gave out the same names. So a ledger gets only the transactions that its resource may still
-//! have prepared: the name of a finished one, if a resource lists it, is more likely another log's.
+//! All those logs generated the same sequence of transaction ids. So a ledger gets only the transactions that
+//! its resource may still have prepared: if a resource lists the id of a finished one, that id more likely
+//! comes from another log.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -15,9 +16,9 @@ use synod_protocol::Data;
 
 use crate::ledger::{Entry, Ledger};
 
-/// Every old name has this client, and no new name has.
+/// The client in every transaction id of an old log. New logs never use it.
 pub(crate) const CLIENT: ClientId = ClientId(0);
-/// This manager made the decisions.
+/// The manager that was the coordinator in an old log, and so holds the decisions.
 const HOME: NodeId = NodeId(0);
 
 pub(crate) type Record<O, F> = resource::Record<two_phase::Record, Vote<O, F>>;
@@ -53,8 +54,8 @@ impl<O: Data, F: Data> Managers<O, F> {
         }
     }
 
-    /// Notes that the coordinator has stopped. It may have begun its next transaction anywhere, and has not
-    /// committed it.
+    /// Notes that the coordinator has stopped. Any resource may have prepared its next transaction, which has
+    /// not committed, so each resource gets an abort for it.
     pub(crate) fn note_stop(&mut self, next_number: u64) {
         let Some(home) = self.states.get(&HOME) else { return };
         let txn = TxnId { client: CLIENT, number: next_number, run: Run::in_life(home.protocol().life) };

@@ -8,8 +8,8 @@
 //!    that began after the copy.
 //! 2. A decision is in the ledger before the resource hears it, and never changes. An entry without one was
 //!    never committed.
-//! 3. Nothing that a resource says removes an entry. Only newer entries do, and a resource gets none while it
-//!    is down.
+//! 3. No reply from a resource removes an entry. Only newer entries evict older ones, and a resource gets no
+//!    new entries while it is down.
 //! 4. A transaction without an entry stays prepared. Forgetting may therefore cost an operator's time, but
 //!    never atomicity.
 use std::collections::VecDeque;
@@ -25,8 +25,8 @@ const CAPACITY: usize = 1000;
 pub(crate) struct Ledger {
     /// The oldest entry is the first.
     entries: VecDeque<Entry>,
-    /// The resource must have this commit. A database loses its latest commits first, so this one stands for
-    /// all.
+    /// The latest commit, which recovery expects to find at the resource. A database loses its latest commits
+    /// first, so checking this one covers all earlier ones.
     pub(crate) last_commit: Option<TxnId>,
 }
 

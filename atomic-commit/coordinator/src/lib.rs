@@ -178,6 +178,7 @@ impl<R: Resource> Coordinator<R> {
         let result = self.collect_votes(txn, parts, &mut prepared);
 
         let outcome = result.as_ref().map_or(Outcome::Aborted(BTreeMap::new()), Clone::clone);
+        // Voting stops at the first refusal or error, so `prepared` is complete only if all voted yes.
         let decision = if prepared.len() == parts.len() { Decision::Commit } else { Decision::Abort };
         self.store.write(vec![Change::Decision(txn, decision), Change::Latest(txn.number, outcome)])?;
 

@@ -73,8 +73,8 @@ pub(crate) fn in_order_of_log<R: Resource<Error = E>, E>(
         ordered.push(Member::new(name.clone(), resource));
     }
 
-    // A mistyped or lost folder would otherwise leave the transactions of the right one prepared, without a
-    // word.
+    // A resource that is new to the log must have nothing prepared. Without this check, a mistyped or lost
+    // folder would start an empty log, and silently leave the transactions of the real log prepared.
     for (name, resource) in resources {
         let mut member = Member::new(name.clone(), resource);
         if let Some(txn) = member.call(R::in_doubt)?.first() {

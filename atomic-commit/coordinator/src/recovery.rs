@@ -59,8 +59,8 @@ impl<R: Resource> Coordinator<R> {
     /// Detects a log that was copied between the beginning of `txn` and its decision, which looks just like a
     /// log after a crash.
     ///
-    /// A participant that is down is passed over, because the others would otherwise keep their locks after
-    /// every such crash.
+    /// A participant that is down is skipped, because the others would otherwise keep their locks after every
+    /// such crash.
     fn is_committed_elsewhere(&mut self, index: usize, txn: TxnId) -> bool {
         for (other, member) in self.members.iter_mut().enumerate() {
             if other == index || self.store.state.entry(&member.name, txn).is_none() {

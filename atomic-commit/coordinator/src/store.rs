@@ -27,11 +27,12 @@ pub(crate) struct State<O, F> {
     pub(crate) latest: Option<(u64, Outcome<O, F, String>)>,
     #[serde(default)]
     pub(crate) ledgers: BTreeMap<String, Ledger>,
-    /// Whether the log has also given out the names that `compat` describes.
+    /// Whether the log was upgraded, and so has also generated the old transaction ids that `compat`
+    /// describes.
     #[serde(default)]
     is_upgraded: bool,
-    /// Only an old log has managers. An old program needs this key, and so refuses a checkpoint that it would
-    /// misread.
+    /// Only an old log has managers. New checkpoints omit this key, which an old release requires, so that
+    /// release refuses a checkpoint that it would misread.
     #[serde(default = "compat::Managers::default", skip_serializing)]
     managers: compat::Managers<O, F>,
 }
@@ -51,7 +52,7 @@ pub(crate) enum Change<O, F> {
     /// These resources may prepare the transaction from now on.
     Began(TxnId, Vec<String>),
     Decision(TxnId, Decision),
-    /// This resource need no longer have its last commit.
+    /// The operator has accepted that this resource lost its last commit, so recovery stops checking for it.
     LossAccepted(String),
 }
 
@@ -111,8 +112,8 @@ pub(crate) struct Store<O, F> {
     path: PathBuf,
     log: Log,
     pub(crate) state: State<O, F>,
-    /// The log's id in the names of its transactions. It comes from the folder's random id, so every copy has
-    /// the same.
+    /// Identifies this log in the ids of its transactions. It is derived from the folder's random id, so all
+    /// copies of the folder share it.
     pub(crate) client: ClientId,
 }
 
@@ -138,6 +139,7 @@ impl<O: Data, F: Data> Store<O, F> {
         let opened = Log::open(Arc::new(folder), &owner, CHECKPOINT_BYTES, &mut state);
         let opened = opened.map_err(|error| explain(path, error))?;
 
+        // The lower bound keeps this id distinct from `compat::CLIENT`, which marks the ids of old logs.
         let client = ClientId((opened.identity.folder as u32).max(compat::CLIENT.0 + 1));
         Ok(Store { path: path.into(), log: opened.log, state, client })
     }
@@ -154,7 +156,7 @@ impl<O: Data, F: Data> Store<O, F> {
         self.write(changes)
     }
 
-    /// Returns whether this log, or a copy of it, may have given out the name.
+    /// Returns whether this log, or a copy of it, may have generated this transaction id.
     pub(crate) fn may_have_named(&self, txn: TxnId) -> bool {
         txn.client == self.client || self.state.is_upgraded && txn.client == compat::CLIENT
     }
@@ -189,7 +191,8 @@ impl<O: Data, F: Data> Store<O, F> {
     }
 }
 
-/// Replaces the log's own remedies, which are for a replica that can catch up from others.
+/// Converts an error of the log, and replaces its advice, which assumes a replica that can catch up from its
+/// peers.
 fn explain<E>(folder: &Path, error: LogError) -> Error<E> {
     let (path, why) = match error {
         LogError::Disk { path, source } if source.kind() == io::ErrorKind::WouldBlock => {
