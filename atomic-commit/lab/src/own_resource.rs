@@ -128,8 +128,8 @@ pub fn model_check<P: CommitProtocol + ResourceProtocol, R: Workload>(
     let scripts = Vec::from_iter(transactions.into_iter().map(|work| vec![validated::<R>(work)]));
     let config = Commit::<P>::config(R::RESOURCES);
 
-    // A call only sends messages, which may be late, so no order of the resources' calls is lost if all begin
-    // at once.
+    // All calls begin in the opening. Beginning a call only sends messages, which the checker may delay, so
+    // this excludes no order in which the resources can be called.
     let call = |index: u8| Opening::Call(index, config.home(ClientId(u32::from(index) + 1)));
     let opening = (0..u8::MAX).take(scripts.len()).map(call).collect();
 
@@ -233,8 +233,8 @@ fn check_each<P: ResourceProtocol, R: Workload>(
     Ok(())
 }
 
-/// A resource that never commits is trivially serializable, so this observer says when it had nothing to
-/// check.
+/// A resource that never commits is trivially serializable, so this observer reports the property as not
+/// checked if no transaction has committed.
 #[derive(Clone)]
 struct Serializability {
     has_seen_commit: bool,
@@ -271,8 +271,8 @@ fn check_together<P: ResourceProtocol, R: Workload>(nodes: Nodes<'_, Server<P, R
     R::check(&resources)
 }
 
-/// A workload may rightly be refused for ever, as when stock runs out. So a commit is a coverage goal, and
-/// not a part of liveness.
+/// A correct resource may refuse all further work, as when stock runs out. So a commit is a coverage goal,
+/// and not a part of liveness.
 struct Goals;
 
 const COMMITTED: &str = "prepared_work_was_committed";

@@ -14,8 +14,8 @@ use crate::{
     promise::Promise,
 };
 
-/// With `load.appends = "x z"`, every transaction appends to just these keys. So a lecture chooses who takes
-/// part.
+/// With `load.appends = "x z"`, every transaction appends to just these keys. A lecture uses this to choose
+/// the participants.
 const APPENDS: &str = "appends";
 
 /// Builds the workload from a run's `load.*` parameters. Without any, transactions are random.
@@ -57,6 +57,7 @@ pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Transact
 fn random_operation(nth: u64, value: i64, draws: &mut Draws) -> MicroOp {
     // The key is drawn from all twelve keys, the first six, or the first three.
     let among = draws.pick(&[12, 6, 3]).copied().unwrap_or(12);
+    // Key 12 is the first beyond the default `Config::keys`, so no node holds it.
     let key = Key(if draws.below(64) == 0 { 12 } else { draws.below(among) });
     let is_read =
         draws.below(2) == 1 && (nth <= CALLS_WITH_ALL_READS || draws.below(nth) < CALLS_WITH_ALL_READS);

@@ -30,8 +30,8 @@ struct Transaction {
 struct Participant {
     prepared_at: Time,
     last_timeout: Option<Time>,
-    /// The outcome, when the participant learned it, and the sender of that news, unless it decided by
-    /// itself.
+    /// The outcome, the time at which the participant learned it, and the node that sent it (`None` if the
+    /// participant decided by itself).
     learned: Option<(Decision, Time, Option<NodeId>)>,
 }
 

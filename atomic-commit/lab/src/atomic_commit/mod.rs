@@ -13,6 +13,7 @@
 //! | `captions.rs` | the reasons that only a whole step shows, for the timeline and the debugger |
 //! | `state_view.rs` | the votes that a node holds, for the timeline and the debugger, and what can be typed there |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
+//! | `doubts.rs` | a Jaeger trace for each transaction in which a participant waits in doubt |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the specs in `tla/atomic-commit/` |
 use std::{marker::PhantomData, time::Duration};
@@ -136,7 +137,8 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
 
     fn describe(event: &CommitEvent) -> Note {
         match event {
-            // A participant that cannot block begins a ballot in the same step, and does not ask.
+            // In Paxos Commit, a participant in doubt leads a ballot instead of asking, so the default reason
+            // ("it asks") is dropped.
             CommitEvent::InDoubt { .. } if !P::MAY_BLOCK => {
                 Note::new(event.caption().unwrap_or_default()).detail()
             }

@@ -217,7 +217,7 @@ impl CommitProtocol for PaxosCommit {
     /// node.
     const LECTURE: &'static str = include_str!("lecture-paxos-commit.toml");
 
-    /// A majority of the acceptors ends every transaction, and so every client is answered.
+    /// A majority is enough, because any majority of the acceptors can decide a transaction.
     fn needed(nodes: u32) -> u32 {
         majority(nodes as usize) as u32
     }

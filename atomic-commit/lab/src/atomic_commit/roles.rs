@@ -15,7 +15,7 @@ enum TxnRole {
     Prepared,
     /// Three-phase commit: it knows that all have voted yes.
     PreCommitted,
-    /// It asks the participants, or ends what another node began.
+    /// The node coordinates the transaction, or has taken it over.
     Leads,
     /// It has voted yes, has timed out, and must not decide alone.
     InDoubt,
@@ -65,7 +65,8 @@ impl<N: CommitProtocol> Roles<N> for CommitRoles {
             parts.on_event(event);
         }
 
-        // The vote may have been lost with its record.
+        // A crash may have lost the record of a yes vote. A node with nothing prepared has no participant
+        // roles.
         if view.prepared == 0 {
             parts.open.retain(|_, part| *part == TxnRole::Leads);
         }

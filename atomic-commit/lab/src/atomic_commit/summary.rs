@@ -203,7 +203,7 @@ impl CommitSummary {
         Some(Line::ending(format!("{txn}, {how}, {}", decision.in_past())))
     }
 
-    /// Returns the line for the moment when no other node holds locks for a node that is down any more.
+    /// Returns a line when the live nodes have released the last lock of a crashed leader's transactions.
     fn locks_freed_line(&mut self, txn: TxnId) -> Option<Line> {
         let leader = *self.leaders.get(&txn)?;
         let waits = |(txn, node): &(TxnId, NodeId)| {

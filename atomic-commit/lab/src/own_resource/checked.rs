@@ -43,7 +43,8 @@ impl<R: Workload> Checked<R> {
         // A node without a resource gets a copy of the last one, and no work for it.
         let resource = R::initial(node.min(NodeId(R::RESOURCES)));
         let mut serial = resource.clone();
-        // A resource may rely on this first call. Only the result of the other copy is checked.
+        // `Resource` promises that `in_doubt` is the first call, so the serial copy gets it too. Only the
+        // result of `resource` is checked.
         let _ = serial.in_doubt();
         Checked {
             resource,
@@ -107,7 +108,8 @@ impl<R: Workload> Checked<R> {
         self.compare_data();
     }
 
-    /// Outputs alone would not show a lost update of work that reads nothing.
+    /// Compares the resource's data with the serial copy's, if nothing is prepared. Outputs alone would not
+    /// show a lost update of work that reads nothing.
     fn compare_data(&mut self) {
         if R::IS_SERIALIZABLE && self.prepared.is_empty() && self.resource.data() != self.serial.data() {
             let why = format!(
@@ -138,7 +140,8 @@ impl<R: Workload> Checked<R> {
         }
     }
 
-    /// Returns the right list in any case, so that a wrong one is reported here and not by its consequences.
+    /// Checks the resource's `in_doubt`, and returns the expected list even if the resource's differs. A
+    /// wrong list is thus reported here, instead of causing a later failure in the manager.
     pub(super) fn in_doubt(&mut self) -> Vec<TxnId> {
         let listed = self.resource.in_doubt();
         if let Some(txn) = self.failed.take()
