@@ -27,10 +27,10 @@ pub struct Config {
     pub resend_interval: Duration,
     /// The maximum number of entries that one message carries.
     pub max_entries_per_update: usize,
-    /// Whether a server's first disk, too, takes no part until the master has welcomed it
+    /// Whether a server must wait for the master's welcome even on its first disk
     /// ([`Body::Hello`](crate::Body::Hello)). A replaced disk
-    /// ([`Effects::disk`](synod_protocol::Effects::disk)) always waits for that, and then joins as a new
-    /// server. The setting may be turned on for a cluster that ran without it.
+    /// ([`Effects::disk`](synod_protocol::Effects::disk)) always waits for the welcome, and then joins as a
+    /// new server. The setting may be turned on for a cluster that ran without it.
     pub rejoins: bool,
 }
 
@@ -103,8 +103,8 @@ impl Config {
     }
 }
 
-/// Returns a range from which to draw a wait: at most a tenth more than `interval`, so that servers do not
-/// act in step.
+/// Returns a range from which to draw a wait: at most a tenth more than `interval`, as jitter that keeps the
+/// servers' timers apart.
 fn around(interval: Duration) -> Range<Duration> {
     interval..interval + interval / 10 + Duration::from_nanos(1)
 }

@@ -1,4 +1,5 @@
-//! Describes a node to real nodes, and to tests and clients that know only its state machine.
+//! Connects a chain node to the runtime of real nodes, and to tests and clients that know only its state
+//! machine.
 use alloc::{vec, vec::Vec};
 use core::mem;
 
@@ -57,7 +58,7 @@ impl<S: StateMachine> HostedReplica for Chain<S> {
     }
 
     fn expire_outputs(&mut self, calls: &[CallId]) {
-        // This needs no record, because an output that returns after a crash does no harm.
+        // This needs no record, because it is harmless if an expired output reappears after a crash.
         let mut durable =
             mem::replace(&mut self.persistent, Stable::recovered(Persistent::default())).into_durable();
         Self::expire_stored_outputs(&mut durable, calls);

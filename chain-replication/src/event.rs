@@ -59,8 +59,8 @@ pub enum ChainEvent {
         /// The last committed update.
         index: Index,
     },
-    /// A client's call came again. If it had been answered, its result was given again; if not, its answer
-    /// will come.
+    /// The server deduplicated a call. It repeated the result if that was the client's latest committed call,
+    /// and otherwise dropped the duplicate.
     SawCallAgain {
         /// The client that made the call.
         client: ClientId,
@@ -149,7 +149,7 @@ pub enum ChainEvent {
         /// How many were answered with the version that the tail named (CRAQ).
         dirty: u64,
     },
-    /// Reads were answered with whatever this server had (CRAQ's eventual mode).
+    /// A read was answered with this server's newest version, committed or not (CRAQ's eventual mode).
     #[event(action = "AnswerAnyhow")]
     AnsweredAnyhow {
         /// The epoch that the node is in.

@@ -1,8 +1,8 @@
 //! Invariants over the current states of all servers (van Renesse & Schneider §3.1).
 //!
 //! The histories of servers of different epochs are not compared: one that was taken out of the chain may
-//! have diverged from it, and is given the state before it comes back. Only what was answered binds later
-//! epochs.
+//! have diverged from it, and is given the state before it comes back. Later epochs must preserve only the
+//! updates that were answered.
 use alloc::format;
 
 use synod_protocol::{Nodes, StateMachine, Violation};
@@ -107,8 +107,8 @@ pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: 
         return violation("it lacks what the tail has");
     }
 
-    // Up to the later of these two indexes, both histories are what was answered, so only the rest is
-    // compared.
+    // Up to the later of the two `acked` indexes, both histories hold only committed updates, so only the
+    // rest is compared.
     let from = node.acked().max(predecessor.acked());
     let mine = node.sent().skip(from.since(node.acked()));
     let theirs = predecessor.sent().skip(from.since(predecessor.acked()));
@@ -118,8 +118,9 @@ pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: 
     Ok(())
 }
 
-/// A server of the later of the two chains has as many updates as the other server knows to be answered, even
-/// if it has not heard of that chain yet. A server with a new disk is excused: the master takes it out.
+/// Checks that a member of the later of the two configurations has every update that the other server knows
+/// to be committed, even if that member has not heard of the configuration yet. A server with an empty disk
+/// is exempt, because the master will exclude it.
 fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
     let later = if one.epoch() < other.epoch() { other } else { one }.configuration();
     for (member, witness) in [(one, other), (other, one)] {
@@ -138,8 +139,9 @@ fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked
     Ok(())
 }
 
-/// Servers that applied the same number of updates applied the same, whatever epoch they are in: what is
-/// applied was answered, and is final. A server without updates may have a part of a large state.
+/// Checks that servers that have applied the same number of updates have equal states. Their epochs do not
+/// matter, because only committed updates are applied, and those are final. Index 0 is exempt, because a
+/// server at that index may hold part of a state transfer.
 fn same_state<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
     if one.acked() == other.acked() && one.acked().0 > 0 && one.replicated() != other.replicated() {
         let message =

@@ -1,9 +1,9 @@
 //! Chain replication, and CRAQ: a state machine on a chain of servers, readable beside the two papers.
 //!
 //! Updates enter at the head and are answered by the tail; reads are answered by the tail (van Renesse &
-//! Schneider, OSDI 2004), or by every server (CRAQ, Terrace & Freedman, USENIX ATC 2009). What was answered
-//! is on every server of the chain, so one of them is enough to go on. Every answer is as if there were one
-//! state machine; each call takes effect once.
+//! Schneider, OSDI 2004), or by every server (CRAQ, Terrace & Freedman, USENIX ATC 2009). Every answered
+//! update is on every server of the chain, so one surviving server is enough to recover. Answers are
+//! linearizable, and each call takes effect once.
 //!
 //! ```
 //! use synod_chain_replication::{
@@ -47,11 +47,11 @@
 //! 2. **Failures** (§3.2–3.4): a *master* decides the chain, one configuration per epoch. The remaining
 //!    servers keep their order, and each sends its successor the updates that it lacks. Servers ignore
 //!    messages of other epochs, so a wrongly suspected server does no harm (`reconfigure`, `master`).
-//! 3. **A new tail** (§3.5) is given the state while the old one goes on answering. Near the end the old one
-//!    *hands over*: from then on it answers only what the new one has as well. Then the new one may be the
-//!    tail (`reconfigure`).
-//! 4. **Reads** (§2): a tail asks the master, after the reads came, whether its epoch is the latest. No clock
-//!    is trusted (`read`).
+//! 3. **A new tail** (§3.5) is given the state while the old one goes on answering. Near the end of the
+//!    transfer the old tail *hands over*: from then on it commits only updates that the new one has as well.
+//!    The master can then promote the new tail (`reconfigure`).
+//! 4. **Reads** (§2): after reads arrive, the tail asks the master whether its epoch is still the latest.
+//!    There is no lease, so safety does not depend on clocks (`read`).
 //! 5. **CRAQ** (§2.3): every server answers reads of objects that have no update under way (*clean*), and
 //!    asks the tail for its committed version of the others (*dirty*) (`read`).
 //!

@@ -9,7 +9,7 @@
 //!
 //! 1. An epoch has one configuration, and epochs only grow.
 //! 2. A server that enters the chain has everything that was ever answered: it was in the last chain that
-//!    answered, or a tail that had handed over to it said so ([`Change::Promote`]).
+//!    answered, or a tail has handed over to it and reported that it has caught up ([`Change::Promote`]).
 //! 3. It confirms an epoch only while that is the latest.
 //!
 //! An unreliable detector can shrink a chain to one server, and the updates that it alone answered are lost
@@ -18,8 +18,8 @@
 //! a majority.
 //!
 //! **A new disk.** A server whose disk was lost must not count as a member of the chain, and an empty disk
-//! looks the same at the very first boot. So where disks may be lost, each disk has a name, and the master
-//! counts them:
+//! looks the same at the very first boot. So where disks may be lost, the master numbers each server's disks
+//! from 1. That number is the disk's *name*:
 //!
 //! ```text
 //!   n2 ── Unnamed ─▶ master   its disk is empty
@@ -31,16 +31,17 @@
 //! 1. No two disks of a server are used under one name: a name is given only to an empty disk, and only while
 //!    no disk has used it.
 //! 2. Late and duplicate messages do no harm. A request for a name changes nothing. A hello with an earlier
-//!    name than the last comes from a lost disk. A welcome is for one name, or one that was sent to the old
-//!    disk would make the new one a member.
-//! 3. The network may also repeat the message that named the old disk. That message carries what the server's
-//!    clock read at boot, but two lives may read the same, and on a real node all do. So the server takes no
-//!    name below the number of its disk, which the harness tells it ([`Effects::disk`]).
+//!    name than the last comes from a lost disk. A welcome carries the disk's name, because a late welcome
+//!    for the old disk would otherwise make the new one a member.
+//! 3. The network may also duplicate the `Named` that was sent to the old disk. That message echoes the
+//!    server's clock reading at boot, but two boots may have the same reading, and on a real node all do. So
+//!    the server raises the name to at least the number of its disk, which the harness supplies
+//!    ([`Effects::disk`]).
 //! 4. Without [`Config::rejoins`] a first disk takes part without a name, and only later disks ask for one.
 //!    So a master that knows no disk of a server, and hears a name above 1, must assume that a disk was lost.
 //! 5. A lost disk may boot again, and get the messages for its replacement. So a server that has replaced a
-//!    disk gets every configuration as a welcome, which names the new disk. The old one never learns an epoch
-//!    in which the new one has a part, and epochs fence it.
+//!    disk gets every configuration as a welcome, which names the new disk. The old disk thus never learns an
+//!    epoch in which the new one takes part, and its stale epoch fences it off.
 //!
 //! A master whose own disk was replaced cannot know the latest epoch. It decides, confirms and welcomes
 //! nothing.
@@ -67,8 +68,8 @@ pub struct Configurations {
     pub base: Vec<NodeId>,
     /// The least number of servers in a chain that answers.
     pub least: usize,
-    /// The name of the last disk that each server was heard to have, where servers may lose theirs. Names are
-    /// counted; in version 0.1.0 they were readings of clocks, which is why they have the type.
+    /// The name of each server's latest known disk, where servers may lose their disks. A name is a counter.
+    /// Its type is `Time` because version 0.1.0 used clock readings as names.
     pub disks: BTreeMap<NodeId, Time>,
 }
 
@@ -134,6 +135,7 @@ impl Configurations {
             Change::Exclude { .. } | Change::Admit { .. } | Change::Promote { .. } => {}
         }
 
+        // Only a chain that serves can commit updates, so only such a chain replaces the fallback.
         if next.serves {
             self.base.clone_from(&next.chain);
         }
@@ -159,8 +161,8 @@ impl Configurations {
                 if recorded != of.as_ref() || recorded == Some(disk) {
                     return None;
                 }
-                // The chain loses no data by a first disk, or by the new disk of a server outside it, so the
-                // epoch stays.
+                // The chain loses no data if this is a first disk, or if the server is neither a member nor
+                // joining. So the epoch stays the same.
                 let has_no_part = !chain.contains(server) && *joining != Some(*server);
                 if epoch.0 > 0 && (of.is_none() || has_no_part) {
                     return Some(self.current.clone());
@@ -204,8 +206,8 @@ impl Configurations {
         last.checked_add(1).map(Time)
     }
 
-    /// Returns the message that tells a server the latest configuration, in a form that none of its earlier
-    /// disks accepts.
+    /// Returns the message that tells a server the latest configuration, as a `Welcome` if the server has
+    /// replaced a disk, so that none of its earlier disks accepts it.
     fn announcement<S: StateMachine>(&self, server: NodeId) -> ChainMessage<S> {
         let configuration = self.current.clone();
         let body = match self.disks.get(&server) {
@@ -241,8 +243,8 @@ impl Configurations {
 /// wrong.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Detector {
-    /// The servers heard since the last check. `None` before the first check, which changes nothing: many may
-    /// not have been heard yet.
+    /// The servers heard since the last check. `None` until the first check, which suspects no server,
+    /// because heartbeats have not been collected for a full interval yet.
     alive: Option<BTreeSet<NodeId>>,
     /// The joining server, and the number of checks at which others waited for it.
     joining: Option<(NodeId, u32)>,
@@ -250,17 +252,18 @@ pub struct Detector {
     turns_lost: BTreeMap<NodeId, u32>,
 }
 
-/// A server that sent this many heartbeats, and heard nothing, is deaf. The chain could not go on with it: it
-/// would learn of no configuration, and its reads would never be confirmed.
+/// After this many heartbeats without a message from the master, a server counts as failed, although the
+/// master hears it. Such a server would block the chain: it would learn no new configuration, and its reads
+/// would never be confirmed.
 #[doc(hidden)]
 pub const DEAF: u32 = 5;
 
 /// The name of a server's first disk.
 const FIRST_DISK: Time = Time(1);
 
-/// The number of checks that a server may take to join while others wait. It doubles each time that the
-/// server did not get in. Then it is another server's turn, since this one may be cut off from the tail,
-/// which the master cannot see.
+/// The timeout for a join while other servers wait to join, counted in detector checks. It doubles each time
+/// that the server's join times out. Another server then gets its turn, since this one may be partitioned
+/// from the tail, which the master cannot see.
 const CHECKS_TO_JOIN: u32 = 8;
 
 impl Detector {
@@ -306,7 +309,7 @@ impl Detector {
         configurations.after(&admit).is_some().then_some(admit)
     }
 
-    /// Counts a check at which others wait while `joining` joins. Returns whether it has had its turn.
+    /// Counts a check at which others wait while `joining` joins. Returns whether its join has timed out.
     fn takes_too_long(&mut self, joining: NodeId) -> bool {
         let checks = match self.joining {
             Some((server, checks)) if server == joining => checks + 1,
@@ -359,9 +362,10 @@ pub trait Master<S: StateMachine> {
         false
     }
 
-    /// Handles a heartbeat. The server is alive, but may not hear the master. One that missed a configuration
-    /// gets it, and so does one that heard nothing for a while: if it can hear, its next heartbeat says so.
-    /// Only a master that decides answers, since a server must be able to hear that one.
+    /// Handles a heartbeat. The master replies with the latest configuration if the server is in an old
+    /// epoch, or has not heard the master for a while. A server that receives the reply resets `unanswered`,
+    /// which shows that the link works in both directions. Only the master that decides replies, since that
+    /// is the one that a server must be able to hear.
     fn on_heartbeat(&mut self, from: NodeId, epoch: Epoch, unanswered: u32, out: &mut Self::Out) {
         let Some(detector) = self.detector() else { return };
         detector.heard(from, unanswered);
@@ -370,8 +374,8 @@ pub trait Master<S: StateMachine> {
         }
     }
 
-    /// A server has an empty disk without a name. A master that may be behind must first learn what was
-    /// decided until now, or it might give the name of a disk that was in use.
+    /// Handles a server's request for a name for its empty disk. A master that may be behind must first learn
+    /// all decisions so far, or it might give the name of a disk that was in use.
     fn on_unnamed(&mut self, from: NodeId, clock: Time, out: &mut Self::Out) {
         self.name(from, clock, out);
     }
@@ -384,11 +388,11 @@ pub trait Master<S: StateMachine> {
         }
     }
 
-    /// A server has an empty disk of this name. If it is not the server's first disk, the chain may still
-    /// rely on what was lost: the server is welcomed only after it was taken out of the chain. It counts as
-    /// alive when it has heard the welcome, and sends heartbeats.
+    /// Handles a hello, by which a server announces an empty disk of this name. If it is not the server's
+    /// first disk, the chain may still rely on the lost data, so the server is welcomed only after it was
+    /// taken out of the chain. It counts as alive when it has heard the welcome, and sends heartbeats.
     ///
-    /// Names grow. An earlier one is that of a lost disk, whose hello is late.
+    /// Names only grow, so a hello with an earlier name is a late message from a lost disk, and is ignored.
     fn on_hello(&mut self, from: NodeId, disk: Time, out: &mut Self::Out) {
         let of = self.decided().disks.get(&from).copied();
         if of.is_none() && disk > FIRST_DISK && !self.names_every_disk() {
@@ -408,7 +412,8 @@ pub trait Master<S: StateMachine> {
         }
     }
 
-    /// The tail of that epoch has handed over, and the joining server has everything.
+    /// Promotes the joining server. The tail of `epoch` reports that it has handed over, and that the joining
+    /// server has every committed update.
     fn on_joined(&mut self, epoch: Epoch, out: &mut Self::Out) {
         self.decide(Change::Promote { epoch }, out);
     }
@@ -457,8 +462,8 @@ impl<S: StateMachine> Master<S> for Chain<S> {
         self.on_configured(&next, out);
     }
 
-    /// Keeps promise 3: an epoch that is the latest when the request arrives was the latest after the request
-    /// was sent.
+    /// Confirms the epoch if it is the latest now. This keeps promise 3 of the module's list: a single master
+    /// knows every decision, so it need not ask any other node.
     ///
     /// Spec: ChainReplication!Confirm, Craq!Confirm
     fn confirm(&mut self, server: NodeId, epoch: Epoch, round: Round, out: &mut Effects<Self>) {
@@ -473,9 +478,9 @@ impl<S: StateMachine> Master<S> for Chain<S> {
         out.send(server, message);
     }
 
-    /// The disk does not record the settings of earlier boots, and a server's settings may differ from the
-    /// master's. So this is assumed only in the master's first life, and only of a lone server, which has no
-    /// peer to copy its state from.
+    /// The disk does not record whether earlier boots had `rejoins` set, and a server's settings may differ
+    /// from the master's. So this returns `true` only in the master's first boot, and only for a chain of one
+    /// server, which has no peer to copy its state from.
     fn names_every_disk(&self) -> bool {
         self.config.rejoins && self.persistent.life == 1 && self.config.servers.len() == 1
     }

@@ -31,9 +31,9 @@ pub enum Body<S: StateMachine> {
     },
     /// Up the chain: the tail has everything up to `acked`, and the sender everything up to `has`.
     ///
-    /// This reply counts only in its epoch, in which each index of the history holds one update, and it waits
-    /// for the sender's records. A server that lost its disk gets a place in the chain again only in a later
-    /// epoch.
+    /// An `Ack` is valid only in its epoch, in which each index of the history holds one update. It is sent
+    /// only after the sender's records are durable. A server that lost its disk rejoins the chain only in a
+    /// later epoch, which invalidates its old acknowledgements.
     Ack {
         /// The last update that the tail is known to have.
         acked: Index,
@@ -42,9 +42,9 @@ pub enum Body<S: StateMachine> {
     },
     /// All that the tail has, for a joining server: the state after `index`, and what follows it.
     ///
-    /// A state counts only in its epoch, in which the tail's history only grows, so a late one that is no
-    /// longer than the receiver's copy is ignored. A server that lost its disk joins again only in a later
-    /// epoch.
+    /// A state is valid only in its epoch, in which the tail's history only grows. So the receiver ignores a
+    /// late state whose history is not longer than that of its own copy. A server that lost its disk joins
+    /// again only in a later epoch.
     State {
         /// The last update that the state includes.
         index: Index,
@@ -58,7 +58,7 @@ pub enum Body<S: StateMachine> {
         /// Identifies the request. The reply echoes it.
         round: Round,
     },
-    /// The tail committed everything up to here. Epoch and round tie it to its request, as for
+    /// The tail committed everything up to here. The epoch and the round identify the request, as for
     /// [`Confirmed`](Body::Confirmed).
     Version {
         /// Identifies the request. The reply echoes it.
@@ -88,9 +88,9 @@ pub enum Body<S: StateMachine> {
         /// The name of the server's disk.
         disk: Time,
     },
-    /// The master says that the server with this disk may take part from this configuration on. It counts
-    /// only for the disk of that name, and no two disks of a server that take part have one name. A server
-    /// that has replaced a disk gets all later configurations in this form too.
+    /// The master says that the server with this disk may take part from this configuration on. Only the disk
+    /// with that name accepts the message, and no two disks of a server take part under the same name. A
+    /// server that has replaced a disk gets all later configurations in this form too.
     Welcome {
         /// The name of the server's disk.
         disk: Time,
@@ -104,17 +104,17 @@ pub enum Body<S: StateMachine> {
     },
     /// The master says that the epoch was the latest when the question came.
     ///
-    /// Epoch and round tie it to its request. A round has the server's life in it, which is durable before
-    /// the question leaves. After a lost disk rounds do repeat, but the server then answers reads only in
-    /// later epochs.
+    /// The epoch and the round identify the request. A round contains the server's incarnation number, which
+    /// is durable before the request is sent. Rounds do repeat after a lost disk, but the server then answers
+    /// reads only in later epochs.
     Confirmed {
         /// Identifies the request. The reply echoes it.
         round: Round,
     },
-    /// To the master, by a tail that handed over: the joining server has everything. It counts only for its
-    /// epoch, which has one tail and one server that joins. If either has lost its disk since, it may still
-    /// count: the new disk takes no part until the master has taken its server out of the chain, which it
-    /// does only if a server with everything is left.
+    /// To the master, by a tail that handed over: the joining server has everything. The message is valid
+    /// only in its epoch, which has one tail and one joining server. Promotion is safe even if either has
+    /// since lost its disk: the new disk takes no part until the master has excluded its server, which the
+    /// master does only if a server with all committed updates remains.
     Joined,
     /// From the master: the latest configuration.
     Configured(Configuration),
@@ -141,9 +141,9 @@ pub enum Body<S: StateMachine> {
     /// A part of a large [`State`](Body::State).
     #[message(kind = "State")]
     Piece(Arc<StatePiece<S>>),
-    /// The joining server has this many pieces of the state after `index`. A late one only costs pieces,
-    /// because that server takes none but the next, and acknowledges the whole state with an
-    /// [`Ack`](Body::Ack).
+    /// The joining server has this many pieces of the state after `index`. A late receipt only causes pieces
+    /// to be resent, because the joining server accepts only the next piece, and acknowledges the whole state
+    /// with an [`Ack`](Body::Ack).
     #[message(kind = "Ack")]
     Received {
         /// The last update that the state includes.

@@ -29,18 +29,19 @@ pub struct Chain<S: StateMachine> {
     pub(crate) configuration: Configuration,
     /// The progress of this node's successor in this epoch.
     pub(crate) link: Link,
-    /// Updates before `acked` that the joining server may lack: the tail keeps them for it.
+    /// As a tail: the committed updates, ending at `acked`, that the joining server may still lack.
     pub(crate) kept: VecDeque<Entry<S::Command>>,
     /// As a tail: the large state that the joining server is being sent.
     pub(crate) transfer: Option<Box<Transfer<S>>>,
     /// As a joining server: the large state that is arriving.
     pub(crate) reception: Option<Box<Reception<S>>>,
-    /// Updates that came too early: one before them is missing.
+    /// The reorder buffer: updates that arrived while an earlier one is missing.
     pub(crate) early: BTreeMap<Index, Entry<S::Command>>,
     pub(crate) reads: WaitingReads<S::Command>,
     /// How many heartbeats were sent since the master was last heard.
     unanswered: u32,
-    /// The clock's reading at boot, if the disk had no name then. An earlier life may have read the same.
+    /// The clock's reading at boot, if the disk had no name then. It serves as the nonce of the request for a
+    /// name, but an earlier boot may have had the same reading.
     pub(crate) booted_at: Time,
     /// How many disks this node had before the present one.
     pub(crate) disks_replaced: u64,
@@ -95,6 +96,7 @@ impl<S: StateMachine> Node for Chain<S> {
         let is_new = needs_welcome && durable.configuration.is_none();
         let configuration = match &durable.configuration {
             Some(configuration) => configuration.clone(),
+            // This is epoch 0, in which the server has no role until the master welcomes it.
             None if is_new => Configuration::default(),
             None => Configuration::first(&config.servers, config.least),
         };
@@ -133,7 +135,7 @@ impl<S: StateMachine> Node for Chain<S> {
             out.set_timer(Timer::Detect, node.config.detection());
         }
 
-        // A tail may have gone down between an update and its commitment.
+        // A tail may have crashed after it logged an update, but before it committed it.
         node.settle(out);
         node
     }
@@ -273,8 +275,8 @@ impl<S: StateMachine> Chain<S> {
         self.epoch() == Epoch(0)
     }
 
-    /// Returns whether this server has everything that a member of the chain must have. Only a lost disk can
-    /// make that false.
+    /// Returns whether this node has recovered from any loss of its disk. This is `false` only for a server
+    /// outside the chain that has replaced a disk, or that runs with `rejoins`.
     pub fn is_whole(&self) -> bool {
         let loses_disks = self.config.rejoins || self.disks_replaced > 0;
         !loses_disks || !self.is_server() || self.configuration.is_member(self.id)

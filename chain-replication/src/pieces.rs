@@ -1,18 +1,18 @@
-//! A large state goes to the joining server in pieces, so that neither server falls silent and is considered
-//! dead.
+//! A large state goes to the joining server in pieces, so that neither server is busy for so long that it
+//! misses heartbeats and is considered dead.
 //!
-//! The tail freezes a copy of its state, and sends one piece for each receipt. The joining server builds the
-//! state in place of its own, unless that may still be needed:
+//! The tail freezes a copy of its state, and sends one piece for each receipt. The joining server overwrites
+//! its own state with the pieces. It does so only if no later chain can need the old state:
 //!
-//! 1. If the chain of this epoch answers, the master can go back to no chain that has this server
-//!    (`Configurations::base`).
-//! 2. Otherwise it can, but only if the server has every update that was answered, and so can compute the
-//!    state of the pieces itself. The server therefore first compares the pieces with its own state. If all
-//!    match, it keeps that state, and one record replaces the updates after it. If one differs, the server
-//!    lacks an answered update, and the transfer begins again.
+//! 1. If the chain of this epoch serves, it is also the master's fallback, so the master never falls back to
+//!    this server (`Configurations::base`).
+//! 2. Otherwise the master may fall back to this server, but only if the server has every update that was
+//!    answered, and so can compute the state of the pieces itself. The server therefore first compares the
+//!    pieces with its own state. If all match, it keeps that state, and one record replaces the updates after
+//!    it. If one differs, the server lacks an answered update, and the transfer begins again.
 //! 3. The server has received no complete state (no *copy*) in this epoch, or one that ends before the state
-//!    of the pieces. So all that it has acknowledged is less than the tail has answered, and the tail neither
-//!    has reported it as joined nor will for those acknowledgements.
+//!    of the pieces. So its acknowledgements cover fewer updates than the tail has committed, and the tail
+//!    has not sent `Joined` because of them, and never will.
 use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -24,8 +24,8 @@ use crate::{Body, Chain, ChainEvent, Entry, Index, Record};
 const LARGE: usize = 8 << 20;
 const PIECE_BYTES: usize = 1 << 20;
 
-/// A part of the state after the update `index`. All pieces but the last are the same whenever that state is
-/// cut.
+/// A part of the state after the update `index`. Splitting that state is deterministic: every transfer of it
+/// has the same pieces, except for the last.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct StatePiece<S: StateMachine> {
@@ -37,7 +37,7 @@ pub struct StatePiece<S: StateMachine> {
     pub commands: Vec<S::Command>,
     /// The next sessions: a client, and the number and the result of its latest call.
     pub sessions: Vec<(ClientId, u64, S::Output)>,
-    /// Only the last piece has this, and nothing else: the updates that follow `index`.
+    /// The updates that follow `index`. Only the last piece has them, and it carries no commands or sessions.
     pub entries: Option<Arc<[Entry<S::Command>]>>,
 }
 
@@ -48,7 +48,8 @@ pub(crate) struct Transfer<S: StateMachine> {
     entries: Arc<[Entry<S::Command>]>,
     /// The piece that awaits its receipt.
     piece: Arc<StatePiece<S>>,
-    /// The last command and client before each piece, up to the piece after the furthest one that was cut.
+    /// The cursor at which each piece starts: the last command and the last client before it. There is one
+    /// for each piece that was built so far, and one for the next.
     starts: Vec<(Option<S::Command>, Option<ClientId>)>,
 }
 
@@ -83,7 +84,8 @@ impl<S: StateMachine> Chain<S> {
         self.replicated().size_in_pieces() > Some(out.threshold("large_bytes", LARGE))
     }
 
-    /// Returns whether the pieces in flight replace a copy that ends here.
+    /// Returns whether a transfer is in progress whose state is newer than the joining server's history,
+    /// which ends at `has`.
     pub(crate) fn replaces_copy(&self, has: Index) -> bool {
         self.transfer.as_ref().is_some_and(|transfer| has < transfer.piece.index)
     }
@@ -91,6 +93,7 @@ impl<S: StateMachine> Chain<S> {
     /// Begins a transfer, or sends its present piece again.
     pub(crate) fn send_piece(&mut self, joining: NodeId, out: &mut Effects<Self>) {
         let mut transfer = self.transfer.take().unwrap_or_else(|| self.begin_transfer(joining, out));
+        // A new transfer holds only a placeholder as its piece 0, so the real piece is built here.
         if transfer.piece.number == 0 {
             transfer.cut(0, out);
         }
@@ -188,8 +191,8 @@ impl<S: StateMachine> OwnState<S> {
 
 /// The side of the joining server.
 impl<S: StateMachine> Chain<S> {
-    /// A tail that has restarted sends a later state, which takes the place of the pieces so far, or of a
-    /// copy that ends before it.
+    /// Handles a piece at the joining server. A tail that has restarted may send a later state, which
+    /// replaces the pieces so far, or a complete copy that ends before it.
     ///
     /// Spec: ChainReplication!HandleState · §3.5
     pub(crate) fn on_piece(&mut self, from: NodeId, piece: &Arc<StatePiece<S>>, out: &mut Effects<Self>) {
@@ -225,7 +228,8 @@ impl<S: StateMachine> Chain<S> {
         self.reception = Some(reception);
     }
 
-    /// Judges this server's state at the beginning of a transfer of the state after `index`.
+    /// Decides whether a new transfer of the state after `index` may overwrite this server's own state.
+    /// Points 1 and 2 at the top of this file give the reasons.
     fn own_state(&self, index: Index) -> OwnState<S> {
         // No chain can fall back to this state if the current chain serves, or if it lacks a committed
         // update. An empty state has nothing to lose.
@@ -252,7 +256,8 @@ impl<S: StateMachine> Chain<S> {
         piece: &Arc<StatePiece<S>>,
         out: &mut Effects<Self>,
     ) {
-        // The own state has diverged. The pieces so far were only compared, so the transfer starts over.
+        // This server's state has diverged. The pieces so far were only compared, so the transfer starts
+        // over.
         if reception.own_state.is_refuted_by(piece) {
             reception.own_state = OwnState::Dispensable;
             reception.pieces = 0;

@@ -170,7 +170,8 @@ impl<S: StateMachine> Chain<S> {
         self.is_tail() || !self.sent().any(|entry| S::interferes(&entry.command, command))
     }
 
-    /// A new tail can answer at once: it committed all the updates that it had when it became the tail.
+    /// Answers confirmed reads from the committed state. A new tail need not wait, because it committed all
+    /// its updates when it became the tail.
     ///
     /// A client that used the number of its read for a write as well is told only the result of the write. No
     /// correct client does that.
@@ -238,8 +239,8 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// The configuration changed: the master is asked again for all reads that wait, or they are sent to the
-    /// server that answers now.
+    /// Restarts all waiting reads after a configuration change. If this server still answers reads, it asks
+    /// the master to confirm the new epoch. Otherwise it redirects the clients to the tail.
     pub(crate) fn ask_anew(&mut self, out: &mut Effects<Self>) {
         let all = self.reads.take_all();
         if self.answers_reads() {
@@ -252,7 +253,7 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// Returns the newest version that this server knows, whether it will ever be answered or not.
+    /// Evaluates a read on this server's newest version, including updates that may never commit.
     fn newest(&self, command: &S::Command) -> S::Output {
         if !self.sent().any(|entry| S::interferes(&entry.command, command)) {
             return self.state_machine().query(command);

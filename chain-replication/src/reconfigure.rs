@@ -93,10 +93,11 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// The master names this empty disk. A second name would make it look like another disk.
+    /// Stores the name that the master gives this empty disk. Only the first name is accepted, because a
+    /// second one would look like another replaced disk.
     ///
-    /// The message may be a late one for a lost disk. The names of n lost disks are at most n, so this disk
-    /// takes a later one.
+    /// The message may be a late reply to a lost disk. The n lost disks had names of at most n, so this disk
+    /// raises its name to at least n + 1.
     pub(crate) fn on_named(&mut self, clock: Time, disk: Time, out: &mut Effects<Self>) {
         if self.is_nobody() && self.persistent.disk.is_none() && clock == self.booted_at {
             let disk = disk.max(Time(self.disks_replaced.saturating_add(1)));
@@ -105,9 +106,9 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// The disk of this name may take part in this configuration. The name guards against a late welcome for
-    /// an earlier disk, which is lost: in that configuration, the server may be a member of the chain. The
-    /// name also keeps an earlier disk that boots again from taking the place of a later one.
+    /// Adopts the configuration if the welcome names this server's disk. The name guards against a late
+    /// welcome for an earlier disk, which is lost: in that configuration, the server may be a member of the
+    /// chain. The name also keeps an earlier disk that boots again from taking the place of a later one.
     ///
     /// Spec: ChainReplication!Configure
     pub(crate) fn on_welcome(&mut self, disk: Time, configuration: &Configuration, out: &mut Effects<Self>) {
@@ -132,8 +133,8 @@ impl<S: StateMachine> Chain<S> {
         self.acked().since(has) <= self.kept.len()
     }
 
-    /// Sends the state to the joining server. The state is large, and a server that does not answer may be
-    /// receiving it still, or never take it: so the pauses before it is sent again grow.
+    /// Sends the state to the joining server. Retransmissions back off, because the state is large, and a
+    /// server that does not answer may still be receiving it, or may be unreachable.
     ///
     /// Spec: ChainReplication!SendState · §3.5
     fn send_state(&mut self, joining: NodeId, out: &mut Effects<Self>) {
@@ -156,7 +157,8 @@ impl<S: StateMachine> Chain<S> {
         self.send(joining, Body::State { index, image, entries }, out);
     }
 
-    /// The joining server is sent the state as it is now. From here on the tail keeps updates for it.
+    /// Starts the first catch-up round, when the current state is sent to the joining server. From now on the
+    /// tail keeps committed updates for that server.
     ///
     /// Spec: ChainReplication!SendState · §3.5
     pub(crate) fn begin_to_catch_up(&mut self, joining: NodeId, out: &mut Effects<Self>) {
@@ -169,7 +171,8 @@ impl<S: StateMachine> Chain<S> {
         self.persistent.copied_in == self.epoch()
     }
 
-    /// Replaces everything that this server had, since it may have diverged from the chain.
+    /// Installs the tail's state at the joining server. It replaces the server's whole history, which may
+    /// have diverged from the chain.
     ///
     /// Spec: ChainReplication!HandleState · §3.5
     pub(crate) fn on_state(
@@ -196,8 +199,8 @@ impl<S: StateMachine> Chain<S> {
         self.acknowledge(out);
     }
 
-    /// Called when the joining server was heard. If it is near enough, this tail hands over to it. Once that
-    /// is done, and the server has everything that was answered, the master is told that it may be the tail.
+    /// Advances the handover after an `Ack` from the joining server. Once that server has nearly caught up,
+    /// this tail hands over. Once it also has every committed update, the tail asks the master to promote it.
     ///
     /// Spec: ChainReplication!HandOver, ChainReplication!SendJoined · §3.5
     pub(crate) fn hand_over(&mut self, out: &mut Effects<Self>) {
@@ -224,6 +227,8 @@ impl<S: StateMachine> Chain<S> {
     fn is_near(&mut self, has: Index) -> bool {
         let last = self.last();
         let lacks = last.since(has);
+        // This tail has sent no state since it booted or entered the epoch, so there are no rounds, and only
+        // an empty backlog is enough.
         let Some(round) = &mut self.link.catch_up else { return lacks == 0 };
         // The current round is not over yet.
         if has < round.up_to {

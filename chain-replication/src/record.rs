@@ -27,7 +27,8 @@ pub struct Persistent<S: StateMachine> {
     pub acked: Index,
     /// `Sent`: the updates after `acked`, in order. Their versions are dirty.
     pub sent: VecDeque<Entry<S::Command>>,
-    /// Per client, the call that is in `sent`.
+    /// The number of each client's latest call in `sent`, by which retries of uncommitted updates are
+    /// deduplicated.
     pub pending: BTreeMap<ClientId, u64>,
     /// As a joining server: the epoch in which it was given its state.
     pub copied_in: Epoch,
@@ -189,10 +190,11 @@ impl<S: StateMachine> Persistent<S> {
         }
     }
 
-    /// The server has the whole state after `index`, and these updates.
+    /// Completes a state transfer: the history is now the state after `index`, followed by `entries`.
     fn copied(&mut self, index: Index, entries: &[Entry<S::Command>]) {
         self.restart_history(index);
         self.append(entries);
+        // Without a stored configuration, the server is in the first epoch.
         self.copied_in = self.configuration.as_ref().map_or(Epoch(1), |configuration| configuration.epoch);
     }
 

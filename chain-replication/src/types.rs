@@ -86,13 +86,13 @@ pub struct Round {
 pub enum RoleName {
     /// The first server. It puts the clients' updates in order.
     Head,
-    /// It passes updates down the chain, and acknowledgements up.
+    /// A server between head and tail. It passes updates down the chain, and acknowledgements up.
     Middle,
     /// The last server. An update is committed when it arrives here.
     Tail,
     /// The only one of its chain: head and tail.
     Alone,
-    /// It is being given the state, to become the tail.
+    /// A server that is receiving the state, to become the tail.
     Joining,
     /// Not in the chain: a server that was considered dead or has not joined yet, or the master.
     Outside,

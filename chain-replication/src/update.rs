@@ -10,11 +10,11 @@
 //! Links lose and reorder messages, so updates carry their index. Each server takes them in order, and
 //! buffers early ones until the gap is filled. Unacknowledged updates are resent.
 //!
-//! A tail answers updates without asking the master, also when its epoch is over and it does not know. Its
-//! predecessors sent it these updates in the same epoch, and had written them down before. The servers of
-//! every later chain are some of these, or were given the state by one of them, so what an old tail answers
-//! is in every history that counts. Only a joining server may lack it, and therefore the old tail hands over
-//! (`reconfigure`).
+//! A tail answers updates without asking the master, even if its epoch has ended without its knowledge. This
+//! is safe because its predecessors logged these updates before forwarding them in the same epoch. Every
+//! server of a later chain is one of these servers, or got its state from one, so every later chain has the
+//! updates that an old tail answers. Only a joining server may lack them, which is why the old tail hands
+//! over (`reconfigure`).
 use alloc::{sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId, Seen, StateMachine};
@@ -36,12 +36,14 @@ pub(crate) struct Link {
     /// Set if the successor is joining and was sent the state: updates that are answered from then on are
     /// kept for it.
     pub(crate) catch_up: Option<CatchUp>,
-    /// How often it was time to send the state to the successor, which is joining. It is not sent each time.
+    /// How often sending the state to the joining successor was due. The backoff in `send_state` skips most
+    /// of these attempts.
     pub(crate) lacked_state: u32,
     /// How often the successor, which is joining, has needed a large state again. Twice as many updates are
     /// kept for it each time.
     pub(crate) fell_behind: u32,
-    /// The successor is joining and has everything. The master is told so until it changes the configuration.
+    /// Whether the joining successor has caught up after the handover. `Joined` is then resent until the
+    /// master changes the configuration.
     pub(crate) has_joined: bool,
 }
 

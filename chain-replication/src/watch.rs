@@ -65,7 +65,7 @@ impl<C> Default for History<C> {
 }
 
 impl<C: Data> History<C> {
-    /// Returns the first of these committed updates that the server does not have in its place.
+    /// Returns the index of the first committed update that is missing or different in this history.
     fn lacks(&mut self, committed: &[Entry<C>]) -> Option<Index> {
         while let Some(entry) = committed.get(self.verified) {
             if self.entries.get(self.verified) != Some(entry) {
@@ -318,8 +318,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// From now on the server has the committed updates up to `acked`, and then these. What is verified of
-    /// its history stays: to copy it all again would cost more, the longer the run is.
+    /// Resets a server's history to the committed updates up to `acked`, followed by `sent`. The verified
+    /// prefix is kept, because copying it again would take time that grows with the length of the run.
     fn begins_with<'a>(
         &mut self,
         id: NodeId,
