@@ -46,7 +46,8 @@ pub fn read_chain(durable: Persistent<Store>) -> Result<SalvagedData, String> {
     })
 }
 
-/// A master may be a server too, and then it has updates.
+/// Refuses the disk of a master that holds no data. A master that is also a server has updates, and is
+/// accepted.
 fn refuse_master<S: StateMachine>(durable: &Persistent<S>) -> Result<(), String> {
     let is_master = durable.configurations.current.epoch > Epoch(0) && durable.last() == Index::ZERO;
     if is_master { Err(OF_A_MASTER.into()) } else { Ok(()) }
@@ -88,10 +89,10 @@ pub fn read(mut durable: Persistent<Store>, seed: puts::WriteFirstRecords) -> Re
     Ok(puts::salvaged(durable.replicated.state_machine(), position, seed))
 }
 
-/// Applies the unacknowledged updates too, because the tail may have answered them. Says how far the updates
-/// went.
+/// Applies the unacknowledged updates too, because the tail may have answered them. Returns the epoch and the
+/// last index as text.
 fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, String> {
-    // A state without any update is the beginning of one that was arriving in pieces.
+    // A state that is not empty at index 0 comes from an unfinished transfer in pieces.
     if durable.last() == Index::ZERO && durable.replicated != Replicated::default() {
         return Err(UNFINISHED.into());
     }
@@ -101,9 +102,9 @@ fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, Str
     Ok(format!("epoch {epoch}, update {index}"))
 }
 
-/// A tail stores its commit before it answers, so that counts first. An epoch says something about a server's
-/// updates only if the server is in its chain: one that has just come back knows the latest epoch, and lacks
-/// all writes since its crash.
+/// Ranks a server's disk by commit index, then by epoch, then by last index. The commit index comes first,
+/// because a tail stores its commit before it answers. An epoch counts only if the server is in its chain: a
+/// server that has just restarted knows the latest epoch, and lacks all writes since its crash.
 #[doc(hidden)]
 pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Option<Recency> {
     let (epoch, warning) = match &durable.configuration {
@@ -120,8 +121,9 @@ pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Opti
     Some(Recency { committed, last, rank, epoch: epoch_as_member, warning, ..Recency::default() })
 }
 
-/// The master begins with the first chain, and knows each server's disk. Otherwise it would take a replaced
-/// disk for a first one, and keep that empty server in the chain.
+/// Returns the decisions that a restored master starts with: the first chain, and the name of each server's
+/// disk. Without the names, the master would take a replaced disk for a first one, and keep that empty server
+/// in the chain.
 pub fn first_decisions(config: &Config) -> impl Iterator<Item = Change> {
     let begin = Change::Begin { servers: config.servers.clone(), least: config.least };
     let names = config.servers.iter().map(|&server| Change::Name { server, disk: FIRST_DISK, of: None });

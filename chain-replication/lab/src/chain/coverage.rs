@@ -107,7 +107,8 @@ impl ChainCoverage {
                     tally.reach("two_servers_believed_to_be_the_tail");
                 }
             }
-            // The master's messages may overtake each other, so an old one of the master is nothing special.
+            // The master's messages may overtake each other, so an old epoch counts for this goal only if
+            // another node sent it.
             ChainEvent::IgnoredOldEpoch { from, .. }
                 if !nodes.get(*from).is_some_and(ChainNode::is_master) =>
             {

@@ -8,6 +8,7 @@
 //! | `summary.rs` | the run summary |
 //! | `state_view.rs` | a server's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
+//! | `failovers.rs` | a Jaeger trace for each exclusion of servers |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the specs `tla/chain-replication/ChainReplication.tla` and `Craq.tla` |
 //!
@@ -195,7 +196,8 @@ impl<R: Answered> Simulated for ChainReplication<R> {
                 matches!(event, ChainEvent::AskedTail { .. })
                     .then(|| Note::new("gets a DIRTY read, and asks the tail which version is committed"))
             },
-            // CRAQ opens at a dirty read. Otherwise, the head that crashed is back as the tail in epoch 4.
+            // CRAQ's lecture opens at a dirty read. The chain's opens in epoch 4, when the head that crashed
+            // is back as the tail.
             opens_lecture: |step| {
                 step.what.effects().iter().any(|effect| match effect {
                     Effect::Event(ChainEvent::AskedTail { .. }) => true,

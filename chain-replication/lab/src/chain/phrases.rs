@@ -17,7 +17,8 @@ pub(super) fn phrase(step: &Step<'_, ChainNode>, event: &ChainEvent) -> Option<S
         Updated { index, .. } => format!("stores update {index}"),
         Committed { index, .. } => format!("commits and answers up to update {index}"),
         Acknowledged { index, .. } => format!("learns that update {index} is committed"),
-        // It is no news that the master stays outside.
+        // The master adopts each configuration that it announces. It stays outside the chain, which needs no
+        // caption.
         Configured { role: RoleName::Outside, .. } if step.what.effects().iter().any(announces) => {
             String::new()
         }

@@ -129,7 +129,8 @@ impl Summary<ChainNode> for ChainSummary {
 }
 
 impl ChainSummary {
-    /// The server may have a later version of the object, which it must not show: the line says so.
+    /// Returns the line about a dirty read. It mentions any later, uncommitted version of the object, which
+    /// the server must not return.
     fn answered_dirty(&mut self, node: &ChainNode, read: &Command, output: &Output) -> Line {
         let id = node.id();
         let acked = node.acked();
