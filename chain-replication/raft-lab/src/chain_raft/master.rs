@@ -246,6 +246,7 @@ impl chain::Master<Store> for Master {
     }
 
     fn confirm(&mut self, server: NodeId, epoch: Epoch, round: Round, out: &mut Effects<ChainRaftNode>) {
+        // A retransmitted request whose read is still pending starts no second read.
         let waits = self.asked.get(&server).is_some_and(|(_, _, of)| *of == round);
         if self.raft.is_leader() && !waits {
             let number = self.next_read();

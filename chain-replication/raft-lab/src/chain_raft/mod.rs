@@ -216,7 +216,7 @@ impl Simulated for ChainRaft {
                     _ => None,
                 })
             },
-            // The head that crashed is back as the tail in epoch 4.
+            // The lecture opens in epoch 4, when the head that crashed is back as the tail.
             opens_lecture: |step| {
                 step.what.effects().iter().any(|effect| match effect {
                     Effect::Event(Event::Chain(chain::ChainEvent::Configured {

@@ -59,8 +59,8 @@ impl Observer<ChainRaftNode> for Watch {
         let Place::Node(id) = step.place else { return Ok(()) };
         match step.what {
             StepKind::Booted { .. } | StepKind::Handled { .. } => {}
-            // What survives a crash is durable. The chain's watch knows of no masters, and ignores their
-            // records.
+            // Records that survive a crash are durable, even without an fsync. The chain's watch knows of no
+            // masters, and ignores their records.
             StepKind::Synced { records } | StepKind::Crashed { records } => {
                 return self.chain.synced(id, records);
             }
