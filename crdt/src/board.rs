@@ -167,7 +167,8 @@ impl Document for Board {
         Ok(delta)
     }
 
-    /// The counter has two numbers for each replica at most, and is taken whole.
+    /// Returns the new part of each field. The counter is copied whole, because it has at most two numbers
+    /// for each replica.
     fn news_in(&self, other: &Self) -> Self {
         Board {
             votes: other.votes.clone(),

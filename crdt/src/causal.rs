@@ -8,8 +8,8 @@ use synod_vector_clock::{ClockError, Dot, ProcessId};
 
 use crate::{CausalContext, CrdtError, DotStore, Lattice};
 
-/// The maximum number of new dots of one replica that are listed. A state that is further ahead is treated as
-/// entirely new.
+/// The maximum number of one replica's new dots that `news_in` enumerates. A state that is further ahead is
+/// treated as entirely new.
 const MAX_LISTED: u64 = 1 << 16;
 
 /// A store with its context: the state that a replica holds, and the form in which it sends updates.
@@ -138,7 +138,7 @@ impl<S: DotStore> Causal<S> {
             let counter = latest.checked_add(1).ok_or(ClockError::Exhausted)?;
             let dot = Dot { process: replica, counter };
             let delta = self.checked(change(&self.store, item, dot), dot)?;
-            // A removal needs no dot, and leaves it for the next change.
+            // A change that only removes data does not use its dot, so the next change gets the same one.
             latest = latest.max(delta.context.latest_by(replica));
             all.join(&delta);
         }
@@ -167,7 +167,8 @@ impl<S: DotStore> Causal<S> {
 
     /// Returns the additions and removals in `other` that this state lacks. It visits each dot of this store.
     pub(crate) fn news_in(&self, other: &Self) -> Self {
-        // New updates are listed dot by dot, and one counter of a context may stand for any number of dots.
+        // The code below enumerates the new dots one by one, but one counter of a context may stand for any
+        // number of dots. So a state that is far ahead is returned whole.
         let is_far_ahead =
             |(process, last): (_, u64)| last.saturating_sub(self.context.up_to().get(process)) > MAX_LISTED;
         if other.context.up_to().iter().any(is_far_ahead) {

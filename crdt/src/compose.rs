@@ -111,7 +111,8 @@ macro_rules! lattice {
             fn latest_by(&self, replica: $crate::ProcessId) -> u64 {
                 0_u64 $(.saturating_add($crate::Lattice::latest_by(&self.$field, replica)))+
             }
-            // A delta has only some fields, so its sum can be the smaller one although a field is ahead.
+            // Each field is compared by itself. A delta fills only some fields, so its sum in `latest_by` can
+            // be lower than the local one although one field is ahead.
             fn unknown_update_by(&self, own: $crate::ProcessId, other: &Self) -> ::core::option::Option<$crate::Dot> {
                 ::core::option::Option::None
                     $(.or_else(|| $crate::Lattice::unknown_update_by(&self.$field, own, &other.$field)))+

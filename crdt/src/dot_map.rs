@@ -56,10 +56,12 @@ impl<K: Ord, S> DotMap<K, S> {
         position
     }
 
-    /// Removes the keys whose stores became empty, and frees their positions. Each scan waits until the
-    /// removals are a quarter of what it visits, so the amortized cost is a few steps for each.
+    /// Removes the keys whose stores became empty, and frees their positions. A scan runs only when the
+    /// removals exceed a quarter of the entries that it visits, so the amortized cost is a few steps for each
+    /// removal.
     fn compact(&mut self) {
-        // In a map that is used as a queue, each look at the first key would otherwise pass all hidden ones.
+        // Hidden keys at the front are dropped at once. In a map that is used as a queue, every lookup of the
+        // first key would otherwise have to skip them all.
         while let Some(first) = self.positions.first_entry()
             && self.stores[*first.get() as usize].is_none()
         {
@@ -121,8 +123,8 @@ impl<K: Ord, S: DotStore> DotMap<K, S> {
 
     /// Uses the index to find the local dots that the other side has seen, with their positions.
     fn known_to(&self, seen: &CausalContext, seen_by_other: &CausalContext) -> Vec<(Dot, u32)> {
-        // A delta's context is small, but that of a whole state may have more runs of consecutive dots than
-        // the index has dots.
+        // Scan whichever is shorter: the index, or the other side's runs of consecutive dots. A delta has few
+        // runs, but a whole state may have more runs than the index has dots.
         if seen_by_other.runs().size_hint().0 >= self.index.len() {
             return self.index.iter().filter(|(dot, _)| seen_by_other.contains(*dot)).copied().collect();
         }
@@ -151,7 +153,8 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
         let mut joined = self.join_keys_of(other, seen, seen_by_other);
         joined.sort_unstable();
 
-        // A key that the other side lacks has an empty store there.
+        // The keys that the other side lacks are joined with an empty store, which drops the dots that it has
+        // seen and removed. Without an index, every store must be visited.
         let mut rest: Vec<u32> = if self.index.is_empty() {
             (0..self.stores.len() as u32).collect()
         } else {
@@ -309,6 +312,7 @@ impl<K: Ord, S: DotStore> DotMap<K, S> {
         let nothing = CausalContext::default();
         for (key, store) in entries {
             match map.positions.get(&key).and_then(|position| map.stores[*position as usize].as_mut()) {
+                // With empty contexts no dot counts as removed, so this join is the union.
                 Some(first) => first.join(&nothing, &store, &nothing),
                 None => {
                     map.put(key, store);

@@ -1,4 +1,4 @@
-//! Dot stores: data in which every piece carries the name of the update that put it there.
+//! Dot stores: data in which every piece is tagged with the ID of the update that added it.
 //!
 //! Almeida, Shoker, Baquero, *Delta State Replicated Data Types*, 2018.
 //!
@@ -9,8 +9,8 @@
 //! 1. both stores have it, or
 //! 2. one store has it, and the other side has never heard of it.
 //!
-//! That name is a dot: a replica's ID and a counter. A causal context is the set of dots that a replica has
-//! seen.
+//! An update's ID is a *dot*: a replica's ID and a counter. A causal context is the set of dots that a
+//! replica has seen.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};

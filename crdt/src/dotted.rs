@@ -89,11 +89,13 @@ impl<V: Clone> Dotted<V> {
     /// Joins as a [`DotStore`](crate::DotStore) does. The cost depends on what changes, even with thousands
     /// of concurrent writes.
     pub(crate) fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext) {
+        // The other side has removed each dot that it has seen but does not store.
         for dot in self.known_to(seen_by_other) {
             if other.get(dot).is_none() {
                 self.remove(dot);
             }
         }
+        // Only unseen dots are added. A dot that this side has seen is either here already, or was removed.
         for (dot, value) in other.entries().filter(|(dot, _)| is_news(dot, seen)) {
             self.insert(*dot, value.clone());
         }

@@ -42,8 +42,8 @@ pub trait Lattice: Clone + Default + Eq {
     #[doc(hidden)]
     fn unknown_update_by(&self, own: ProcessId, other: &Self) -> Option<Dot> {
         let counter = other.latest_by(own);
-        // Most deltas have no update by this replica, and then this state, which may be large, need not be
-        // asked.
+        // Most deltas have no update by this replica, so `counter > 0` usually avoids the lookup in this
+        // state, which may be large.
         (counter > 0 && counter > self.latest_by(own)).then_some(Dot { process: own, counter })
     }
 

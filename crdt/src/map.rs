@@ -49,7 +49,8 @@ impl<K: Clone + Ord, V: MapValue> ObservedRemoveMap<K, V> {
     /// Changes the value of the key. A key that is not there has an empty value.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn update(&self, key: K, change: impl FnOnce(&V::Store) -> Causal<V::Store>) -> Causal<Self> {
-        // A hidden value may still record removals.
+        // This bypasses `get`, which hides a value that reads as empty. Such a value may still hold dots,
+        // such as the tombstones of a remove-wins set, which the change must replace.
         let delta = match self.0.get(&key) {
             Some(value) => change(value),
             None => change(&V::Store::default()),

@@ -73,8 +73,8 @@ impl<V: Clone + PartialOrd> LastWriterWins<V> {
     }
 
     /// Returns the time and the writer of the current value. After [`write_now`](LastWriterWins::write_now),
-    /// the time is a [`Timestamp`]: [`HybridClock::receive`](synod_vector_clock::HybridClock::receive) says
-    /// whether it can be right.
+    /// the time is a [`Timestamp`]: [`HybridClock::receive`](synod_vector_clock::HybridClock::receive) checks
+    /// that it is not too far in the future.
     pub fn stamp(&self) -> Option<LamportStamp> {
         self.written.as_ref().map(|(stamp, _)| *stamp)
     }

@@ -77,6 +77,7 @@ impl<E: Clone + Ord> DotStore for RemoveWinsSet<E> {
         self.iter().next().is_none()
     }
     fn used_twice(&self, other: &Self) -> Option<Dot> {
+        // A dot is also used twice if it is an addition on one side and a removal on the other.
         let mut theirs = other.added.dots().into_iter().filter(|dot| self.removed.has(*dot));
         let mut ours = other.removed.dots().into_iter().filter(|dot| self.added.has(*dot));
         let both = || theirs.next().or_else(|| ours.next());

@@ -184,8 +184,9 @@ impl<T: Document> Durable for Persistent<T> {
 /// A message between replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum CrdtMessage<T> {
-    /// All that the sender joined after what the receiver has acknowledged, up to this version. An empty
-    /// interval, up to the acknowledged version, asks a silent member whether it is back.
+    /// A delta-interval: everything that the sender joined between the version that the receiver has
+    /// acknowledged and `up_to`. An empty interval, which ends at the acknowledged version, probes whether an
+    /// unresponsive member is back.
     Interval {
         /// The sender's [version](Persistent::version) at the end of the interval.
         up_to: u64,
@@ -204,8 +205,9 @@ pub enum CrdtMessage<T> {
     },
     /// Updates, each with a version vector of those that come before it.
     Updates(Vec<CausalMessage<T>>),
-    /// The sender has these updates. It answers no particular request: it leaves after the updates are
-    /// durable, and so stays true as long as no disk is lost.
+    /// The sender has these updates. This acknowledgement is cumulative, and belongs to no particular
+    /// request. It is sent after the updates are durable, so a delayed copy is still valid as long as no disk
+    /// is lost.
     Has(VersionVector),
 }
 
@@ -323,7 +325,8 @@ impl<T: Document> Replica<T> {
                 self.join_own(dot, delta, out);
             }
             Exchange::Operations(operations) => {
-                // This fails if the update's name is taken, because another replica has this one's number.
+                // This fails if the update's dot is already in use, which means that another replica has the
+                // same ID.
                 let update = operations.buffer.send(own, delta)?;
                 out.note(CrdtEvent::Changed { update: dot.counter });
                 self.deliver_own(&update, out);

@@ -50,8 +50,8 @@ pub type Rga<V> = Sequence<V, RgaRule>;
 /// A sequence that keeps a user's consecutive insertions together, even if they are typed back to front.
 pub type Fugue<V> = Sequence<V, FugueRule>;
 
-/// The name of an element. It is later than the names of all elements that its replica had seen, which RGA
-/// needs.
+/// The ID of an element, a Lamport timestamp. It is later than the IDs of all elements that its replica had
+/// seen, which RGA needs to order siblings.
 pub type ElementId = LamportStamp;
 
 /// An element's parent and side. The parent `None` is the root, which has only right children.
@@ -314,8 +314,8 @@ impl<V, R> Sequence<V, R> {
         };
         let Some(depth) = depth_of_parent.map(|depth| depth.of_child(place.side)) else { return };
 
-        // The element stands next to the tree of the sibling that is nearer to the parent, or next to the
-        // parent itself.
+        // Siblings are ordered newest first. The element goes just beyond the subtree of the adjacent sibling
+        // on the parent's side. Without such a sibling, it goes directly beside the parent.
         let Place { parent, side } = place;
         let nearer = match side {
             Side::Left => self.hanging.range(..(place, id)).next_back(),
@@ -363,6 +363,8 @@ impl<V, R> Sequence<V, R> {
                             let children = self.children(Place { parent: Some(id), side });
                             children.map(move |child| Next::Tree(child, depth.of_child(side)))
                         };
+                        // Pushed in reverse, so that the left subtrees come out first, then the element, then
+                        // the right subtrees.
                         stack.extend(on(Side::Right));
                         stack.push(Next::Element(id, depth));
                         stack.extend(on(Side::Left));
@@ -389,7 +391,7 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
                     record_latest(&mut self.latest, *id);
                     self.add_to_order(*id, theirs.place);
                 }
-                // An element that was deleted once is deleted for ever.
+                // A tombstone wins over the live element, so a deletion is never undone.
                 Entry::Occupied(mut ours) if theirs.value.is_none() && ours.get().value.is_some() => {
                     ours.get_mut().value = None;
                     self.order.delete(*id);

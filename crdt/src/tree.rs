@@ -166,6 +166,8 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
 
     /// Returns whether `node` was below `top` just before this time.
     fn was_below(&self, node: &N, top: &N, stamp: LamportStamp) -> bool {
+        // Nothing can be below a node that has never been a parent. This spares a newly created node the walk
+        // to the root.
         let had_children = self.nodes[top].parent_since.is_some_and(|since| since < stamp);
         had_children && self.path_until(node, Bound::Excluded(stamp)).any(|above| above == top)
     }
@@ -222,8 +224,8 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
         let news = Vec::from_iter(other.log.iter().filter(|(stamp, _)| !self.log.contains_key(stamp)));
         let Some((first, _)) = news.first() else { return };
 
-        // The search for affected moves stops once it has cost as much as deciding all later moves. Their
-        // times estimate their number.
+        // The search for affected moves stops once it has cost as much as deciding all later moves. The
+        // difference of the Lamport times estimates how many later moves there are.
         let later = self.log.last_key_value().map_or(0, |(last, _)| last.time.saturating_sub(first.time));
         let mut budget = later.min(self.log.len() as u64) * VISITS_PER_MOVE;
         let mut undecided = None;

@@ -113,6 +113,7 @@ impl<T: Document> Observer<Replica<T>> for History<T> {
             return Ok(());
         }
 
+        // A step that makes a local update begins with its event, followed by the record with its delta.
         if let [Effect::Event(CrdtEvent::Changed { update }), Effect::Persist(record), ..] = effects {
             self.record_update(id, *update, record);
         }

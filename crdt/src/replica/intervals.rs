@@ -10,7 +10,7 @@
 //!
 //! 1. A replica keeps only the [new part](Document::news_in) of an interval. Otherwise each update would
 //!    travel back and forth inside later intervals for as long as changes continue.
-//! 2. A member that has not answered the whole state is sent empty intervals until it answers one.
+//! 2. A member that has not acknowledged a whole state is only probed with empty intervals until it replies.
 use alloc::collections::{BTreeMap, BTreeSet};
 
 use synod_protocol::{Effects, NodeId};
@@ -112,7 +112,7 @@ impl<T: Document> Replica<T> {
         let others = self.others();
         let Exchange::Intervals(intervals) = &mut self.exchange else { return };
         if up_to > self.disk.version || !others.contains(&from) {
-            // No replica acknowledges what it was not sent.
+            // No correct member sends this: the version does not exist yet, or the sender is not a peer.
             return;
         }
 

@@ -46,7 +46,7 @@ impl<T: Document> Replica<T> {
             if let Err(why) = operations.buffer.receive(update.clone()) {
                 out.note(CrdtEvent::Refused { from, why: format!("{why}") });
             }
-            // Updates are delivered one by one, so that those that come in order need no room.
+            // Delivering after each update keeps in-order updates from filling the bounded buffer.
             delivered.extend(iter::from_fn(|| operations.buffer.deliver()));
         }
 
@@ -58,7 +58,7 @@ impl<T: Document> Replica<T> {
     }
 
     /// Forgets the updates that every member has, and sends each member those that it may lack. Causes come
-    /// first, so that the member can deliver one update after the other, and needs no room to hold any back.
+    /// first, so that the member can deliver one update after the other, and need not buffer any.
     pub(super) fn send_updates(&mut self, out: &mut Effects<Self>) {
         let Exchange::Operations(operations) = &mut self.exchange else { return };
 

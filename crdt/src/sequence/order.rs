@@ -151,7 +151,8 @@ impl Order {
     }
 
     /// Finds the nearest wanted element on one side of a position. Without a position, the search starts at
-    /// the opposite end. A page is skipped unless its summary is wanted.
+    /// the opposite end. `is_wanted` is also applied to the summary of each page, and a page whose summary
+    /// fails is skipped whole.
     fn search(
         &self,
         from: Option<Position>,

@@ -39,7 +39,8 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
             };
             self.decide(stamp);
 
-            // No path leads through a node that no move names as a parent.
+            // A node that no move names as a parent is always a leaf. Its place cannot affect any other move,
+            // so it is not tracked as displaced.
             let is_inner = self.nodes[&child].parent_since.is_some();
             if is_inner && self.parent_until(&child, Included(stamp)) != old_parent.as_ref() {
                 displaced.insert(child, old_parent);
@@ -56,8 +57,8 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
         now: LamportStamp,
         budget: &mut u64,
     ) -> Result<Option<LamportStamp>, OverBudget> {
-        // Above an old parent, the old path equals the new one up to the next displaced node, whose old
-        // parent is a start too.
+        // Only the new history is stored, but its paths also cover the old ancestors: above an old parent,
+        // the two paths are equal up to the next displaced node, whose old parent is in `starts` too.
         let starts = displaced.keys().chain(displaced.values().flatten());
         let mut first = None;
         for node in starts.flat_map(|start| self.path_until(start, Included(now))) {
