@@ -8,6 +8,7 @@
 //! | `phrases.rs` | the sentences that a student reads about events |
 //! | `state_view.rs` | a server's state as rows, for the timeline and the debugger, and what can be typed there |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
+//! | `spread.rs` | a Jaeger trace for each update on its way to all replicas |
 //! | `scopes.rs` | the model checker's scopes and invariant |
 //! | `conform.rs` | steps as actions of the spec `tla/crdt/DeltaSet.tla` |
 //!
@@ -72,7 +73,7 @@ impl Simulated for Crdt {
     crate::forward! {
         load: clients::load,
         parse_request: state_view::parse_request,
-        // A replica has the causes of its updates, and the board that these updates give.
+        // `History` checks causal consistency, and that each board is the join of its replica's updates.
         invariants: History::<Board>::default(),
         properties: History::<Board>::PROPERTIES,
         coverage_goals: coverage::CrdtCoverage::default(),

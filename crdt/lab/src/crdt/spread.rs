@@ -1,7 +1,7 @@
 //! The trace of each update on its way to all replicas.
 //!
-//! One message carries many updates, so no trace of messages shows that way. The replicas' version vectors
-//! do.
+//! One message carries many updates, so a trace of messages does not show how one update spreads. This module
+//! derives that from the replicas' version vectors.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_crdt::{
@@ -77,7 +77,8 @@ impl Updates {
     fn on_news(&mut self, node: NodeId, from: NodeId, view: &View, now: Time) {
         self.missing.entry(node).or_default().retain(|&index| {
             let update = &mut self.updates[index];
-            // An author gives the number of a lost update to its next one.
+            // An author reuses the dot of an update that it lost in a crash, so seeing that dot does not mean
+            // that the lost update has arrived.
             let has_arrived = update.lost_at.is_none() && view.updates.contains(update.dot);
             if has_arrived {
                 update.arrivals.insert(node, (now, from));
@@ -86,7 +87,8 @@ impl Updates {
         });
     }
 
-    /// Takes back the updates that a crash has cost this replica.
+    /// Marks the updates that this replica lost in a crash as missing again, or as lost if it is their
+    /// author.
     fn on_boot(&mut self, node: NodeId, view: &View, now: Time) {
         let missing = self.missing.entry(node).or_default();
         for (index, update) in self.updates.iter_mut().enumerate() {
