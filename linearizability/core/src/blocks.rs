@@ -51,7 +51,7 @@ impl Impossible {
     }
 }
 
-/// Begins the search over single operations, which decides what the blocks leave open.
+/// Starts the general search over single operations: the fallback if the block search is inconclusive.
 type StartPlainSearch<'a> = Box<dyn FnOnce() -> Box<dyn AnySearch + 'a> + Send + 'a>;
 
 /// The result of building the blocks of a register or key.
@@ -176,6 +176,8 @@ impl<'a> Blocks<'a> {
         let is_called = |&local: &u32| self.operations.get(local).call < until;
 
         let mut core = Vec::new();
+        // Take each block whole if any of its members was called by then. A split block is taken at its
+        // `Rest`.
         for &part in &self.timeline.parts {
             match part {
                 Part::Whole(block) | Part::Rest(block) => {

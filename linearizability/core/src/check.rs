@@ -1,8 +1,8 @@
 //! Checks a history in stages. Each stage decides what it can:
 //!
 //! 1. [`constant`]: objects that are only read.
-//! 2. [`ties`]: a client that calls at the time of its last response gets finer times, and then the stages
-//!    below.
+//! 2. [`ties`]: if a client calls at the very time of its last response, the times are refined to keep that
+//!    client's order, and the stages below run on the result.
 //! 3. [`fast`]: a shortcut without a search, where no value was put in twice, or a bank has a wrong total.
 //!    From here on each object is checked by itself.
 //! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were
@@ -94,8 +94,8 @@ pub(crate) fn check_as_timed(history: &History, options: &Options) -> Checked {
     Checked { verdict, reached }
 }
 
-/// Returns the unexplained violation of a history by its times alone, if it has one, or the bound that was
-/// reached; and the steps that this took.
+/// Checks a history by its times alone, without minimizing or explaining a violation. Returns the violation
+/// if there is one, or the bound that was reached, together with the number of steps taken.
 pub(crate) fn refute(history: &History, options: &Options) -> (Result<Option<Violation>, Why>, u64) {
     let objects = Objects::of(history);
     let (decision, steps) = turns::decide(&objects, options);

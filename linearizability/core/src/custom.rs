@@ -321,7 +321,7 @@ impl<'a, M: Model<Op: Send, Output: Send, State: Send> + Sync> Custom<'a, M> {
 }
 
 impl<'a, M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Cases<'a> for Custom<'a, M> {
-    /// The number counts the steps of the search.
+    /// The refutation, and the number of steps that the search took.
     type Refutation = (Refutation, u64);
     const HAS_HEAD_START: bool = true;
 

@@ -160,7 +160,8 @@ pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32, opti
     }
 }
 
-/// The maximum number of steps for the check of one cut. A cut that takes longer to check is not made.
+/// The maximum number of steps for checking one removal of operations. If the check takes longer, the
+/// operations stay.
 const STEPS: u64 = 100_000;
 
 /// Returns the step limit for checking this many operations. Each step copies the contents of a set or queue,
@@ -171,9 +172,10 @@ fn steps(history: &History, operations: usize) -> u64 {
     if is_copied { STEPS * 100 / operations.max(100) as u64 } else { STEPS }
 }
 
-/// With more operations than this, the beginning is removed first, because that removes the most.
+/// With more operations than this, shrinking first removes a prefix of the history, because that removes the
+/// most.
 const MANY: usize = 1_000;
-/// Up to this many operations are easy to read, even with their beginning.
+/// Up to this many operations are easy to read, even if their prefix is not removed.
 const FEW: usize = 6;
 
 enum Attempted {

@@ -4,9 +4,9 @@
 //! read may have seen any of several writes. With unique values, registers, queues, stacks, priority queues
 //! and logs reduce to intervals on a line. For a [`bank`], one pass refutes a read with a wrong total.
 //!
-//! Every path here ends in an order, or in a few operations that are not linearizable by themselves, or in
-//! "does not apply"; then the search decides. Monitors of this kind have been published and found unsound
-//! (Abdulla et al. 2025), so orders and cores are both checked against the definition by the tests.
+//! Each fast path returns an order, a core (a few operations that are not linearizable by themselves), or
+//! "does not apply", in which case the search decides. Monitors of this kind have been published and found
+//! unsound (Abdulla et al. 2025), so the tests check both orders and cores against the definition.
 //!
 //! Where a collection has unanswered takes, deadlines decide which values those must have removed.
 pub(crate) mod bank;

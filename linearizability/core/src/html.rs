@@ -198,8 +198,8 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
 const TOGETHER: usize = 20;
 
 /// Returns the operations of a counterexample, each with the ranks of its call and its return among their
-/// times. Ranks keep what came before what, and drop the distances, so that operations that are hours apart
-/// fit into one picture.
+/// times. Ranks keep the order of events and drop the distances, so that operations that are hours apart fit
+/// into one picture.
 fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize, usize, usize)> {
     let mut shown = counterexample.to_vec();
     sort::by_key(&mut shown, |index| index.abs_diff(stuck));

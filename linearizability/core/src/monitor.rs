@@ -70,7 +70,8 @@ enum Found {
     Undecided,
 }
 
-/// No order explains the responses up to this one, and some order explained those before it.
+/// A violation: no order explains the responses up to this one, although some order explained those before
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Alarm {
@@ -217,6 +218,7 @@ impl Monitor {
         let object = &mut self.objects[index];
         let (Some(op), Some(watch)) = (op, &mut object.watch) else { return Ok(None) };
         let found = watch.returned(call, event, output.clone(), self.steps);
+        // A leaky bucket: the searches add to `work`, and each response drains the average allowance.
         watch.work = watch.work.saturating_sub(self.average_steps);
 
         match found {

@@ -63,8 +63,8 @@ impl AsRef<[u32]> for Object {
     }
 }
 
-/// Merges the objects' orders into one. An operation takes effect at the latest call up to it in its object's
-/// order, which lies between its own call and return.
+/// Merges the objects' orders into one. An operation's linearization point is the latest call among itself
+/// and its predecessors in its object's order. That point lies between its own call and return.
 pub(crate) fn merged<T: AsRef<[u32]>>(
     objects: &[T],
     orders: &[Vec<u32>],

@@ -81,7 +81,7 @@ impl Options {
     /// Returns the memory or time bound that work holding `bytes` has reached, if any. Every part of a check
     /// calls this.
     ///
-    /// The last twentieth of the time is kept back, to free the memory and to write the verdict.
+    /// The last twentieth of the time is reserved for freeing the memory and writing the verdict.
     #[doc(hidden)]
     pub fn exceeded(&self, bytes: usize) -> Option<Why> {
         let time = || self.timeout.filter(|&limit| self.elapsed() >= limit - limit / 20).map(Why::Time);
@@ -93,7 +93,7 @@ impl Options {
         self.exceeded(0).is_none()
     }
 
-    /// Returns the bounds for writing the verdict, which may use half of the time that was kept back.
+    /// Returns the bounds for writing the verdict, which may use half of the time that `exceeded` reserves.
     pub(crate) fn with_reserve(&self) -> Self {
         Options { timeout: self.timeout.map(|limit| limit.saturating_add(limit / 40)), ..self.clone() }
     }

@@ -57,7 +57,7 @@ struct State<O, R> {
     now: u64,
     /// Each call with its key. A refused call leaves `None`.
     calls: Vec<Option<Keyed<O, R>>>,
-    /// A call takes the number of a client that has its response, or else a new one.
+    /// Client ids without a pending call. A new call reuses one of these, or else gets a new id.
     idle_clients: Vec<u64>,
     clients: u64,
 }
@@ -206,7 +206,8 @@ fn operation<O, R>(call: &Call<O, R>, key: Option<Value>, op: Op, output: fn(&R)
     Operation { client: call.client, key, op, call: call.call, returned }
 }
 
-/// The checkers name an operation by its line in a file, and a recorder has no file.
+/// Replaces "line N" with "operation N". The checkers name an operation by its line in a file, and a recorder
+/// has no file.
 fn without_lines(text: &impl ToString) -> String {
     (1..10).fold(text.to_string(), |text, digit| {
         text.replace(&format!("line {digit}"), &format!("operation {digit}"))

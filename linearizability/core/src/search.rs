@@ -7,7 +7,7 @@
 //! with the same configuration can be continued in the same ways, so the search enters each configuration
 //! once.
 //!
-//! Two reductions keep the tree small; each is sound, and near misses of them are not:
+//! Two reductions keep the tree small. Both are sound, but each has a tempting variant that is not:
 //!
 //! 1. *Eager reads.* An open operation that is possible now, and leaves every state unchanged in which it is
 //!    possible, is linearized at once: wherever a linearization has it later, it can be moved to here.
@@ -17,13 +17,15 @@
 //!
 //! # Operations without a response
 //!
-//! They may take effect at any time after their calls, or never. A long history has thousands of them, of
-//! which any subset may have taken effect. So the search begins with less than all that is possible
-//! ([`Stage`]): it forgets which of them took effect on the way to a configuration, and lets few of them
-//! follow one another. An order that is found this way is valid. If there is none, the search lets each of
-//! them take effect any number of times: a history that has no linearization even then has none at all. Only
-//! a history that neither of the two decides is searched with nothing left out. If few operations have no
-//! response, nothing is left out from the start.
+//! An unanswered operation may take effect at any time after its call, or never. A long history has thousands
+//! of them, and any subset may have taken effect. So the search tries cheap approximations first ([`Stage`]):
+//!
+//! * An under-approximation limits how many unanswered operations follow one another, and its memo ignores
+//!   which of them took effect. An order that it finds is valid.
+//! * An over-approximation lets each of them take effect any number of times. A history that has no
+//!   linearization even then has none at all.
+//!
+//! The exact search runs only if neither decides, or from the start if few operations are unanswered.
 //!
 //! # Terms
 //!
@@ -76,7 +78,7 @@ pub(crate) enum Eager {
     UnchangedHere,
 }
 
-/// Which operation stands for its class.
+/// Which of the open operations of a class the symmetry reduction tries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Representative {
     EarliestReturn,
@@ -144,7 +146,8 @@ struct Open<K> {
 struct Candidates {
     /// The candidates of all frames, one frame after the other.
     list: Vec<u32>,
-    /// For each class the last configuration in which it was offered.
+    /// For each class, the last configuration that listed a candidate of it. Comparing this with the counter
+    /// `configurations` deduplicates candidates without clearing the table each time.
     offered: Vec<u64>,
     configurations: u64,
 }
@@ -361,6 +364,7 @@ impl<'a, K: Mask> Search<'a, K> {
                     if !self.at.linearized.contains(slot) {
                         return;
                     }
+                    // The slot is free for a later call, which must not start out as linearized.
                     self.at.linearized.remove(slot);
                     self.open.slots.remove(slot);
                 }
@@ -406,6 +410,7 @@ impl<'a, K: Mask> Search<'a, K> {
             self;
         open.slots.for_each_not_in(&at.linearized, |slot| {
             let operation = open.holder[slot as usize];
+            // A read-only operation that is possible here was already linearized by reduction 1.
             if !transitions.is_read_only(window.classes[operation as usize]) {
                 candidates.push(operation);
             }
@@ -540,6 +545,7 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
     }
 }
 
+/// Returns whether reduction 1 applies to an operation of this class in this state.
 fn may_go_at_once(
     eager: Eager,
     transitions: &mut Transitions<'_>,
@@ -553,6 +559,7 @@ fn may_go_at_once(
         Eager::UnchangedHere => true,
     };
     *steps += u64::from(eligible);
+    // The step must be possible here: a read of another value has to wait for a later state.
     eligible && matches!(transitions.step(state, class, 0), Some((next, _)) if next == state)
 }
 

@@ -1,9 +1,9 @@
 //! Searches that know their data type: sets, locks, counters and banks.
 //!
 //! The general search tries every order of the open operations. Where operations commute, as increments do,
-//! or operations on different elements of a set, it gets lost among orders that all lead to the same state. A
-//! [`Specialist`] does not tell these orders apart. But each of its steps costs more, so it takes over only
-//! when the general search has stalled.
+//! or operations on different elements of a set, it wastes its time on orders that all lead to the same
+//! state. A [`Specialist`] does not distinguish these orders. But each of its steps costs more, so it takes
+//! over only when the general search has stalled.
 mod frontier;
 mod lock;
 mod set;
@@ -70,7 +70,8 @@ pub(crate) fn backed<'a>(
 
 /// The general search has stalled after this many steps without reaching a later operation.
 const STALL_STEPS: u64 = 100_000;
-/// It has also stalled once it is [`STALL_STEPS`] behind a pace of this many steps per operation.
+/// The general search has also stalled once it is [`STALL_STEPS`] behind a pace of this many steps per
+/// operation.
 const GENERAL_STEPS_PER_OPERATION: u64 = 100;
 /// Each step on a whole set copies the set, so there the general search has stalled after this many in all.
 const WHOLE_SET_STALL_STEPS: u64 = 2_000;

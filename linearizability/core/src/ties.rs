@@ -13,11 +13,12 @@
 //! 1. All of these clients are answered, and then all of them call. Where little happens at one moment, this
 //!    is enough.
 //! 2. The ties are ignored. A history that has no order even then is not linearizable.
-//! 3. The search for sequential orders respects the order of each client as it is, and also respects real
-//!    time here. It decides where each value was written once, or where there are not many operations.
-//! 4. Otherwise there is the order from step 2, in which some operations of a client are exchanged. The
-//!    responses at shared moments get an order near it. If that is refuted, the moments that the refutation
-//!    is about are ignored again, and get another order next.
+//! 3. The search for sequential consistency runs, with real time as a further constraint. It respects each
+//!    client's order directly, and reaches a verdict where each value was written once, or where there are
+//!    few operations.
+//! 4. Otherwise the order from step 2, which has some operations of a client exchanged, is repaired. The
+//!    responses at shared moments are ordered as closely to it as possible. If that is refuted, the ties at
+//!    the moments in the counterexample are ignored again, and get another order in the next round.
 use crate::{
     History, Options, Verdict, Violation,
     check::{Checked, check_as_timed},
@@ -47,11 +48,13 @@ pub(crate) trait Tied: Sized {
 
 /// Checks whether this history is linearizable.
 pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Checked {
+    // The steps below are those of the module documentation.
     let attempt = Attempt { history, moments: Moments::new(history.spans()), options };
     let all = |plan: Plan| attempt.planned(&vec![plan; attempt.moments.len()]);
     // If this is `None`, the times are so large that there is no room for longer moments.
     let Some(in_step) = all(Plan::InStep) else { return history.check_in_turn(&[], options).into() };
 
+    // Step 1. If no two clients have a tie at the same moment, this plan is exact, and so is its verdict.
     if !attempt.moments.is_any_shared() {
         return in_step.check_how_far(options);
     }
@@ -61,6 +64,7 @@ pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Checked {
     }
     drop(in_step);
 
+    // Step 2. Ignoring the ties only drops constraints, so a refutation is final.
     let Some(ignored) = all(Plan::Ignored) else { return history.check_in_turn(&[], options).into() };
     let order = match ignored.check_how_far(options) {
         Checked { verdict: Verdict::Linearizable { order }, .. } => order,
@@ -72,15 +76,17 @@ pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Checked {
         return Verdict::Linearizable { order }.into();
     }
 
+    // Step 3, with a small budget.
     match history.check_in_turn(&order, &attempt.within(STEPS, MEMORY)) {
         Verdict::Unknown { .. } => {}
         decided => return decided.into(),
     }
+    // Step 4. If the repair fails too, step 3 runs again with the caller's full bounds.
     let found = attempt.repair(order.clone());
     found.unwrap_or_else(|| history.check_in_turn(&order, options)).into()
 }
 
-/// The bounds of attempts that may lead nowhere.
+/// The bounds of attempts that may turn out inconclusive.
 const STEPS: u64 = 300_000;
 const MEMORY: usize = 256_000_000;
 /// The maximum number of plans that are tried.
@@ -111,7 +117,7 @@ impl<H: Tied> Attempt<'_, H> {
     }
 
     /// Looks for an order of the responses at shared moments, near an order of all operations that ignores
-    /// the ties there. None if that leads nowhere.
+    /// the ties there. Returns `None` if the attempt is inconclusive.
     fn repair(&self, mut order: Vec<usize>) -> Option<Verdict> {
         let mut plans = vec![Plan::Ignored; self.moments.len()];
         let mut attempts = vec![0; self.moments.len()];
@@ -131,8 +137,8 @@ impl<H: Tied> Attempt<'_, H> {
                 *plan = self.moments.near(moment, &positions, attempts[moment]);
             }
 
-            // The latest moment that a refutation is about is ignored again; if that does not help, the two
-            // before it, and so on.
+            // After a refutation, ignore the ties at the latest moment of its counterexample. If the history
+            // is refuted again, do so for two more moments, then four, and so on.
             let mut ignored = 1;
             order = loop {
                 left = left.checked_sub(1)?;

@@ -89,6 +89,7 @@ impl<'a> Chains<'a> {
                 }
                 Effect::Swap { from, .. } if chains.is_unique(from) => {
                     let other = std::mem::replace(&mut chains.replaced_by[from as usize], local);
+                    // The key held a unique version only once, so two swaps cannot both have replaced it.
                     if other != NONE {
                         return Err(chains.replaced_twice(from, [other, local]));
                     }
@@ -189,6 +190,8 @@ impl<'a> Chains<'a> {
         let mut last_call = 0;
         for &local in &self.order[start..] {
             let operation = operations.get(local);
+            // This operation returned before an earlier member of the block was called, against the block's
+            // order.
             if operation.returned < last_call {
                 return Err(Impossible::core(self.order[start..].iter().copied()));
             }

@@ -82,6 +82,9 @@ impl Replay {
     /// expected one.
     fn position_for(&self, blocks: &Blocks<'_>, operations: &[u32], miss: Miss) -> Option<usize> {
         let swap = blocks.operations.get(miss.operation);
+        // Start at the first position at which the swap has been called. Scan forwards while the preceding
+        // operation was called by the swap's return, then backwards while the following one had not returned
+        // before the swap's call.
         let first = self.moments.partition_point(|&moment| moment < swap.call);
         let fits = |&position: &usize| miss.version == NONE || self.versions[position] != miss.version;
         let is_called = |&position: &usize| {

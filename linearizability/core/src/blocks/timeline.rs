@@ -128,6 +128,8 @@ fn placed(
         let leaves = (!block.is_read).then(|| states.number(block.leaves));
         let returned = (!block.is_optional).then_some(block.first_return);
         let interval = if block.has_zone() {
+            // Other operations get even moments (see `Zones::around`), so an odd one is strictly before or
+            // after each of them.
             let moment = 2 * block.first_return + 1;
             Some((moment, Some(moment)))
         } else {
@@ -197,8 +199,8 @@ fn with_suffix_minimum(mut pairs: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
     pairs
 }
 
-/// For each version, the state of the key while it holds that. Only versions that something outside their
-/// blocks may look for have a state of their own.
+/// Maps each version to a state of the model. Only versions that an operation outside their block may look
+/// for get a state of their own. The rest share `OTHER`, which keeps the search small.
 struct States {
     of_version: Vec<u32>,
 }
@@ -260,6 +262,7 @@ impl Zones {
         for pair in zones.windows(2) {
             let earlier = block(pair[0]);
             let later = block(pair[1]);
+            // Two zones overlap, but neither block allows a write of the other within its zone.
             if later.first_return < earlier.last_call {
                 return Err(Impossible::core(earlier.operations(chains).chain(later.operations(chains))));
             }
@@ -279,6 +282,7 @@ impl Zones {
     /// Returns when an operation without a zone can take effect, given its call and return, or `None` if it
     /// never can. Moments are counted in halves, so that each zone shrinks to a unique moment.
     fn around(&self, chains: &Chains<'_>, call: u64, returned: Option<u64>) -> Option<(u64, Option<u64>)> {
+        // A call inside a zone moves to the end of that zone, and a return inside a zone moves to its start.
         let earliest = match self.first_until(chains, call) {
             Some((_, zone)) if zone.first_return < call => zone.last_call,
             _ => call,
@@ -296,7 +300,8 @@ impl Zones {
         Some((2 * earliest, latest.map(|latest| 2 * latest)))
     }
 
-    /// Returns a block that would have to take effect within the zone of another one.
+    /// Returns the core for a block that would have to take effect within the zone of another: the operations
+    /// of both blocks.
     fn clash(&self, chains: &Chains<'_>, number: u32) -> Impossible {
         let block = chains.blocks[number as usize];
         let zone = self.first_until(chains, block.last_call).map(|(_, zone)| *zone);
@@ -352,6 +357,8 @@ fn fits_anywhere(
         if number != own || zone_from(zone.last_call + 1).is_some() {
             return Ok(true);
         }
+        // The key held the expected version from the swap's call to its return, so the swap cannot have
+        // failed.
         if is_within && chains.holds_one_version(zone) {
             return Err(Impossible::core(zone.operations(chains).chain([miss.operation])));
         }
@@ -369,5 +376,6 @@ fn fits_anywhere(
     if own == NONE || is_replaced {
         return Ok(true);
     }
+    // The swap fits if another block certainly overwrote the version before the swap was called.
     Ok(overwritten.by(chains.blocks[own as usize].first_return) < call)
 }

@@ -130,8 +130,9 @@ impl Versions {
         (0..self.effects.len() as u32).filter(|&operation| is_included[operation as usize]).collect()
     }
 
-    /// Notes what swaps without a response saw. Such a swap may have taken effect if some operation saw the
-    /// version that it writes, and must have taken effect if nothing else can have written that version.
+    /// Propagates "seen" and "certain" backwards through unanswered swaps, from the version that a swap
+    /// writes to the one that it expects. Such a swap may have taken effect if some operation saw the version
+    /// that it writes, and must have taken effect if nothing else can have written that version.
     fn note_unanswered(&mut self, operations: Operations<'_>) -> Result<(), Impossible> {
         let unanswered = (0..).zip(&self.effects).filter_map(|(local, effect)| match *effect {
             Effect::Swap { from, to } if operations.get(local).is_open() => Some((to, from, local)),
@@ -326,8 +327,8 @@ impl<'a> VersionsBuilder<'a> {
         Ok(version)
     }
 
-    /// Returns the version that was written as this text; or, if something was appended to it, as this number
-    /// or as nothing.
+    /// Returns the version that was written as this text. If something was appended to the text, it may also
+    /// stem from a number with these digits or, if it is empty, from null.
     fn written_as(&self, text: &str, was_appended_to: bool) -> Result<Option<u32>, Impossible> {
         let as_text = self.written_texts.get(text).copied();
         let mut other = None;

@@ -180,6 +180,8 @@ fn shrink(
             *kept = rest;
         } else if batch.len() > 1 {
             let half = batch.len() / 2;
+            // The first split sets apart the `RECENT` latest groups, so that all earlier ones can go in one
+            // check.
             let later = if batch.len() == groups.len() { half.min(RECENT) } else { half };
             let (earlier, later) = batch.split_at(batch.len() - later);
             batches.extend([later, earlier]);
@@ -196,7 +198,8 @@ fn alternatives(states: &[String]) -> String {
     named.join(" or ")
 }
 
-/// Puts a text on one line, and cuts out its middle if it is long. Queues and logs change at their ends.
+/// Puts a text on one line, and cuts out its middle if it is long. Both ends stay, because queues and logs
+/// change there.
 pub(crate) fn abridged(text: &str) -> String {
     let line = Vec::from_iter(text.lines().map(str::trim)).join(" ");
     let mut chars = Vec::from_iter(line.chars());

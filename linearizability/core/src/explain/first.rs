@@ -19,8 +19,8 @@ use crate::{
 };
 
 /// One probe checks the history as it was after one response. It may take this many steps more than the
-/// verdict took. If it is not decided by then, the halving goes on among the later responses, and the reason
-/// says that an earlier one may be wrong.
+/// verdict took. If it is not decided by then, the binary search goes on among the later responses, and the
+/// reason says that an earlier one may be wrong.
 const STEPS: u64 = 300_000;
 /// All probes together may take `EFFORT` steps, plus `VERDICTS` times the steps of the verdict.
 const EFFORT: u64 = 3_000_000;
@@ -147,9 +147,9 @@ impl Search<'_> {
         let mut right = 0;
         let mut wrong = moments.len();
         let mut is_right_proved = true;
-        // The first wrong response is usually the last response of a small core, or, of a large core, the one
-        // at which the search got stuck. So the probes begin there, and move away in growing strides. Once a
-        // stride leaves the range, halving takes over.
+        // The first wrong response is usually the last response of a small core or, for a large core, the one
+        // at which the search got stuck. So this is a galloping search: the probes begin there, and move away
+        // in growing strides. Once a stride leaves the range, bisection takes over.
         let guess = if found.core.len() > MANY { needed(&[found.stuck]) } else { needed(&found.core) };
         let mut guess = guess.min(wrong - 1);
         let mut stride = 1_usize;
@@ -163,6 +163,8 @@ impl Search<'_> {
                     guess = next.saturating_sub(stride);
                 }
                 probe => {
+                    // An undecided probe is treated as linearizable. A later probe that succeeds proves it
+                    // so, because every prefix of a linearizable history is linearizable.
                     is_right_proved = matches!(probe, Probe::Right);
                     right = next;
                     guess = next.saturating_add(stride);

@@ -44,7 +44,7 @@ pub(super) fn narrow(
         DataType::Counter | DataType::Bank if known > MANY / 10 => {
             Some(Narrowed { core: sums::refuted_excerpt(operations, stuck, options)?, remark: None })
         }
-        // Its model relies on all responses, so none may be removed.
+        // The etcd model relies on all responses, so no operation may be removed.
         DataType::EtcdStore => Some(Narrowed { core: (0..operations.len() as u32).collect(), remark: None }),
         DataType::FencedLock => {
             let (other, _) = operations

@@ -2,8 +2,8 @@
 //! `release` by one owner.
 //!
 //! If both succeeded and no other answered operation overlaps them or lies between them, then a linearization
-//! has only unanswered operations between the two. The object is the same before the first and after the
-//! second, so the linearization stays one if the pair is left out together with what comes between.
+//! has only unanswered operations between the two. The state is the same before the first and after the
+//! second, so a linearization remains valid without the pair and the operations between them.
 use crate::{
     function::Function::{Acquire, Add, Release, Remove},
     history::{Answer, Packed},

@@ -4,7 +4,7 @@
 //! operations only if every linearization of the whole history would give a linearization of the rest:
 //!
 //! - an operation that only reads: it changes nothing for the others;
-//! - in a register, everything that writes or reads one value: what other reads saw was written by others;
+//! - in a register, all operations that write or read one value: the remaining reads keep their writes;
 //! - in a queue, a stack or a priority queue, everything about one value: the others keep their order;
 //! - in a log or a set, the values that no remaining read saw;
 //! - in a lock, an acquisition with its release;
@@ -13,8 +13,9 @@
 //! - in a register, a prefix, if the rest is contradictory for *every* starting value, whichever of the open
 //!   operations had taken effect by then.
 //!
-//! Each cut is checked: the rest must still have no linearization. The checks share a step limit, and stop at
-//! the timeout of the whole check, because an unexplained violation is still a violation.
+//! Each removal is checked: the rest must still have no linearization. The checks share a step limit, and
+//! stop at the timeout of the whole check, because the verdict stands even if the counterexample is not
+//! minimal.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Attempted, FEW, MANY, SOMETHING_ELSE, STEPS, attempt, pairs, set, steps};
@@ -39,7 +40,8 @@ pub(super) fn shrink<'a>(
     let effort = Effort { steps: EFFORT, options };
     let mut cut = Cut { history, object, since: 0, kept: core, effort };
 
-    // Only reads can be taken from a counter or a bank, and without them the search has even more to try.
+    // Only reads can be removed from a counter or a bank, and without them the search has even more to try.
+    // So give up if even the whole core cannot be refuted within the budget.
     let is_sum = matches!(history.data_type(), DataType::Counter | DataType::Bank);
     if is_sum && cut.kept.len() > MANY && !cut.is_refuted(0, &cut.kept.clone()) {
         return cut;
@@ -64,8 +66,8 @@ pub(super) fn shrink<'a>(
 
 /// The maximum number of steps for all checks together.
 const EFFORT: u64 = 3_000_000;
-/// If the object may have started with more values than this, its beginning is kept, because each value needs
-/// a check.
+/// If the register may have held more values than this after a prefix, the prefix is kept, because each value
+/// needs a check of its own.
 const VALUES: usize = 40;
 /// The maximum number of checks when groups of operations are removed.
 const CHECKS: usize = 400;
@@ -97,8 +99,8 @@ impl Effort<'_> {
 pub(super) struct Cut<'a> {
     history: &'a History,
     object: &'a Object,
-    /// Where the beginning was cut off: operations that were called before this time are optional, and the
-    /// object may have held anything. 0: nothing was cut off.
+    /// The time at which a prefix was removed, or 0 if none was. Operations that were called before this time
+    /// are optional, and the object may have held any value.
     pub(super) since: u64,
     pub(super) kept: Vec<u32>,
     effort: Effort<'a>,
@@ -121,7 +123,7 @@ impl Cut<'_> {
 
     /// Removes as many early operations as possible, and returns whether it removed any. It keeps the last 1,
     /// 2, 4, … returns until they are refuted by themselves, and then finds the smallest such number by
-    /// halving.
+    /// binary search.
     fn remove_prefix(&mut self) -> bool {
         if !self.is_register() || self.counts() {
             return false;
@@ -246,7 +248,8 @@ impl Cut<'_> {
                     lock_pairs.push(vec![acquire, local])
                 }
                 (Function::Release, Answer::Open, Some(_)) => {}
-                // Without this hold, an attempt that failed because of it would have no explanation.
+                // Any other pattern rules out pairing. For example, a failed attempt would have no
+                // explanation once the hold that made it fail was removed.
                 _ => return Vec::new(),
             }
         }

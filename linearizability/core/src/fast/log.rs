@@ -78,7 +78,7 @@ fn chain(operations: Operations<'_>, appends: &FastMap<u32, u32>) -> Result<Chai
     Ok(chain)
 }
 
-/// Returns the one order that the reads leave, if it respects real time.
+/// Returns the only order that the reads allow, or a core if that order violates real time.
 pub(super) fn in_order(operations: Operations<'_>, mut chain: Chain) -> Shortcut {
     let mut is_read = vec![false; operations.numbers.len()];
     let mut order = Vec::with_capacity(operations.numbers.len());
@@ -95,6 +95,7 @@ pub(super) fn in_order(operations: Operations<'_>, mut chain: Chain) -> Shortcut
             order.push(read);
         }
     }
+    // Answered appends that no read saw come after all reads. Unanswered ones need not have taken effect.
     let behind = operations.iter().filter(|(local, operation)| {
         operation.class.function == Function::Append && !operation.is_open() && !is_read[*local as usize]
     });
@@ -110,7 +111,8 @@ pub(super) fn in_order(operations: Operations<'_>, mut chain: Chain) -> Shortcut
     }
 }
 
-/// Returns an operation that comes before one that had returned when it was called.
+/// Finds a violation of real time in `order`. Returns `(later, earlier)`, where `later` stands before
+/// `earlier` although it was called after `earlier` had returned.
 pub(crate) fn overtaken(operations: Operations<'_>, order: &[u32]) -> Option<(u32, u32)> {
     let mut latest = *order.first()?;
     for &local in order {

@@ -1,9 +1,10 @@
 //! Checks a priority queue without duplicate values, by removing the greatest value (Lee & Mathur 2025).
 //!
-//! The greatest value never blocks another. So a history is linearizable if and only if it is without that
-//! value, and its removal has a moment at which no smaller value is certainly inside: there, all of them can
-//! be outside at once, since what happens before that moment and what happens after it do not depend on each
-//! other. Hence each value, and each removal that found nothing, can be checked by itself.
+//! The greatest value never blocks the removal of another. So a history is linearizable if and only if two
+//! conditions hold: the history without that value is linearizable, and the removal of that value has a
+//! moment at which no smaller value is certainly inside. All smaller values can then be outside at once,
+//! since the parts before and after that moment do not depend on each other. Hence each value, and each
+//! removal that found nothing, can be checked by itself.
 use super::{
     Operations, Shortcut,
     lifetimes::{Covered, Lifetime, Lifetimes, NEVER, cover_of, refuted},
@@ -42,6 +43,8 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
     let mut covered = Covered::default();
     let mut moments = Vec::with_capacity(2 * lifetimes.values.len() + lifetimes.empties.len());
     for (rank, lifetime) in lifetimes.values.iter().enumerate() {
+        // `covered` holds only the smaller values. This one can be removed at the first moment, from the call
+        // of its removal on, at which none of them is certainly inside.
         let taken = covered.first_gap(lifetime.take_call);
         if taken > lifetime.take_return {
             let mut core =

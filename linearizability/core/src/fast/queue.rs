@@ -43,7 +43,8 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
         Ok(moments) => moments,
         Err(core) => return refuted(core),
     };
-    // In theory, there is an order now. Should this code find none all the same, the search decides.
+    // A history without a bad pattern has an order. If this code still fails to build one, the general search
+    // decides.
     in_parts(lifetimes.values.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
 }
 
@@ -121,7 +122,8 @@ fn in_queue_order(lifetimes: &[Lifetime]) -> Option<Vec<Lifetime>> {
     Some(order)
 }
 
-/// The intervals that begin before the first end of those that are left.
+/// Tracks which of the remaining intervals may be next: those that begin no later than the earliest end among
+/// them.
 struct Front {
     by_call: std::vec::IntoIter<(u64, usize)>,
     by_return: Vec<(u64, usize)>,
@@ -152,9 +154,11 @@ impl Front {
     }
 }
 
-/// Adds all operations on these values: they come out as soon as they can, and go in as late as they must.
+/// Appends the puts and takes of these values, which are in queue order. Each value comes out as early as it
+/// can, and goes in as late as it can. Returns `None` if some operation cannot take effect by its return.
 fn merge(lifetimes: &[Lifetime], order: &mut Vec<u32>) -> Option<()> {
-    // By their returns, the operations that are not in the order yet; a put as `2 i`, a take as `2 i + 1`.
+    // All operations, sorted by return. The put of value `i` is encoded as `2 * i`, and its take as
+    // `2 * i + 1`.
     let takes = (0..).zip(lifetimes).filter(|(_, lifetime)| lifetime.take.is_some());
     let puts =
         (0..).zip(lifetimes).map(|(index, lifetime): (usize, &Lifetime)| (lifetime.put_return, 2 * index));

@@ -155,6 +155,8 @@ impl<'a> Clusters<'a> {
     /// Finds two clusters that must each come before the other, and returns the operations that show it.
     fn conflict(&self, zones: &[Zone]) -> Option<Vec<u32>> {
         let (initial, rest) = self.clusters.split_first().expect("the initial value has a cluster");
+        // The initial value precedes every write. So no operation of another cluster may have returned before
+        // a read of the initial value was called.
         if let Some(last_call) = initial.last_call
             && let Some(earlier) = rest.iter().find(|cluster| cluster.first_return < last_call)
         {
@@ -163,6 +165,8 @@ impl<'a> Clusters<'a> {
 
         let mut forward: Option<&Cluster> = None;
         for zone in zones {
+            // Zones are sorted, so the latest forward zone must precede this cluster. If this cluster must
+            // also precede it, the two conflict.
             let cluster = &self.clusters[zone.cluster as usize];
             if let Some(earlier) = forward.filter(|earlier| cluster.must_precede(earlier)) {
                 return Some(core([earlier, cluster]));

@@ -123,8 +123,9 @@ impl Set<'_> {
         Shortcut::Order(order)
     }
 
-    /// `late` is of an earlier block and was called when `early` had returned. The core also needs the read
-    /// that puts their blocks in this order, unless one of the two is that read.
+    /// Returns the core for two operations that violate real time: `late` belongs to an earlier block, but
+    /// was called after `early` had returned. The core also needs the read that puts their blocks in this
+    /// order, unless one of the two is that read.
     fn contradiction(&self, late: u32, early: u32) -> Vec<u32> {
         let index = |local: u32| self.reads.iter().position(|read| read.local == local);
         let both = [late, early];

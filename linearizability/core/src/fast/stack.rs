@@ -8,11 +8,11 @@
 //!    it or pushed after it, and the two parts do not depend on each other.
 //! 3. A part without such a moment is never empty, so some value lies at the bottom throughout: its push can
 //!    come before everything else in the part, and its pop after. If several values can, any of them will do:
-//!    taking a value out of a linearization and putting it around all the rest leaves one. If none can, the
-//!    part is not linearizable.
+//!    moving its push to the front of a linearization and its pop to the end gives another linearization. If
+//!    none can, the part is not linearizable.
 //!
-//! Splitting and finding the bottom are queries to a tree over the values, by the returns of their pushes: a
-//! part is a range of it.
+//! A segment tree over the values, sorted by the returns of their pushes, finds both the splits and the
+//! bottom. Each part is a range of its leaves.
 use super::{
     Operations, Shortcut,
     lifetimes::{Lifetime, Lifetimes, refuted},
@@ -60,6 +60,7 @@ fn check_lifetimes(operations: Operations<'_>, lifetimes: &Lifetimes) -> Shortcu
     };
     empties.sort_unstable();
 
+    // Rule 1: values whose push and pop overlap are set aside, and `with_pairs` inserts them afterwards.
     let (mut inside, beside): (Vec<Lifetime>, Vec<Lifetime>) =
         lifetimes.values.iter().copied().partition(|lifetime| lifetime.presence().is_some());
     inside.sort_unstable_by_key(|lifetime| (lifetime.put_return, lifetime.put));
@@ -79,7 +80,8 @@ enum Todo {
     },
 }
 
-/// Returns an order of the values in which each is inside for some time, and of the pops that find nothing.
+/// Applies rules 2 and 3 to values that are certainly inside for some time, and places the pops that found
+/// nothing. Returns their order, or a core.
 fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Vec<u32>> {
     let mut tree = Tree::new(lifetimes);
     let mut order = Vec::with_capacity(2 * lifetimes.len() + empties.len());
@@ -96,6 +98,7 @@ fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Ve
             }
             Todo::Order { start, end } => {
                 let Some(first) = tree.first(start, end) else { continue };
+                // Rule 2: split the range where the stack can be empty, and order each part by itself.
                 if let Some(split) = tree.first_uncovered(first + 1, end) {
                     todo.push(Todo::Order { start: split, end });
                     todo.push(Todo::Order { start: first, end: split });
@@ -103,13 +106,15 @@ fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Ve
                 }
 
                 if depth == 0 {
-                    // A gap at or before the beginning of this part, and behind all parts before it.
+                    // The stack is empty here, so emit the empty pops whose moment is not after the start of
+                    // this part.
                     let begin = lifetimes[first].put_return;
                     while let Some((_, pop)) = empties.next_if(|(moment, _)| *moment <= begin) {
                         order.push(*pop);
                     }
                 }
 
+                // Rule 3: push the bottom value, order the rest of the part, and then pop the bottom value.
                 let Some(bottom) = tree.bottom(start, end) else { return Err(tree.core(start, end)) };
                 tree.remove(bottom);
                 order.push(lifetimes[bottom].put);
@@ -128,7 +133,7 @@ fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Ve
 /// Stands for the pop of a value that stays.
 const NOTHING: u32 = u32::MAX;
 
-/// Puts a push and a pop that overlap side by side at a moment that both have.
+/// Inserts each push and pop that overlap (rule 1) next to each other, at a moment when both are open.
 fn with_pairs(operations: Operations<'_>, order: &[u32], beside: &[Lifetime]) -> Vec<u32> {
     let mut moments = Vec::with_capacity(order.len() + 2 * beside.len());
     let mut moment = 0;

@@ -59,6 +59,7 @@ impl<'a> Texts<'a> {
         }
 
         texts.appended.sort_unstable();
+        // In sorted order, a text that is a prefix of any other is also a prefix of its successor.
         let is_code = texts.appended.windows(2).all(|pair| !pair[1].0.starts_with(pair[0].0));
         let is_empty = texts.appended.first().is_some_and(|(text, _)| text.is_empty());
         (is_code && !is_empty).then_some(texts)

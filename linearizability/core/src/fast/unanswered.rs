@@ -1,15 +1,15 @@
 //! Handles unanswered takes, each of which may have removed any value, or none.
 //!
-//! A value that was put in and never came out is still there, or such a take removed it. Two bounds decide
-//! most histories:
+//! A value that was put in and never came out is either still there, or such a take removed it. Two
+//! approximations decide most histories:
 //!
-//! - If there is no order even when any number of values can be taken from the first of these calls on, there
-//!   is none.
-//! - Some values *must* be out by some time, or others could not have come out. The most urgent ones get the
-//!   takes that were called first. If there are too few of them, that is a contradiction; if the history then
-//!   has an order, it is linearizable.
+//! - Let any number of values be taken, from the first unanswered call on. If there is no order even then,
+//!   the history has none.
+//! - Some values *must* be out by a deadline, or others could not have come out. Assign the unanswered takes,
+//!   in call order, to the values with the earliest deadlines. If there are too few takes, the history is
+//!   refuted. If it has an order with this assignment, it is linearizable.
 //!
-//! Between the two a search has to decide.
+//! If neither decides, a search has to.
 //!
 //! A *put* adds a value to a queue, stack or priority queue, and a *take* removes one.
 use super::{
@@ -52,8 +52,8 @@ pub(super) fn earliest_since(mut deadlines: Vec<(u64, Deadline)>) -> Vec<(u64, D
     deadlines
 }
 
-/// Checks lifetimes when unanswered takes may have removed some values. `check_settled` checks lifetimes for
-/// which that is settled.
+/// Checks lifetimes when unanswered takes may have removed some values. `check_settled` is the check of the
+/// data type, for lifetimes in which the removed values are already chosen.
 pub(super) fn try_decide(
     lifetimes: Lifetimes,
     deadlines: impl Fn(&[Lifetime]) -> Vec<Deadline>,
@@ -61,7 +61,8 @@ pub(super) fn try_decide(
 ) -> Shortcut {
     let Some(&(first_call, _)) = lifetimes.unanswered.first() else { return check_settled(&lifetimes) };
 
-    // The first bound: every value that never came out may be taken, from the first unanswered call on.
+    // The first approximation: every value that never came out may be taken, from the first unanswered call
+    // on.
     let mut relaxed = lifetimes.clone();
     for lifetime in relaxed.values.iter_mut().filter(|lifetime| lifetime.take.is_none()) {
         lifetime.take_call = lifetime.put_call.max(first_call);
@@ -85,7 +86,7 @@ pub(super) fn try_decide(
     let mut urgent = (0..lifetimes.values.len()).filter(is_urgent).collect::<Vec<_>>();
     urgent.sort_unstable_by_key(|&number| (deadlines[number], number));
 
-    // The second bound: pair the urgent values, by deadline, with the unanswered takes, by call.
+    // The second approximation: pair the urgent values, by deadline, with the unanswered takes, by call.
     let mut settled = lifetimes;
     for (rank, &number) in urgent.iter().enumerate() {
         let taking = settled.unanswered.get(rank).filter(|(call, _)| *call <= deadlines[number].at);
@@ -102,6 +103,7 @@ pub(super) fn try_decide(
         (lifetime.take, lifetime.take_call) = (Some(take), lifetime.put_call.max(call));
     }
 
+    // This was only one of the possible assignments, so its failure refutes nothing.
     match check_settled(&settled) {
         Shortcut::Order(order) => Shortcut::Order(order),
         _ => Shortcut::DoesNotApply,

@@ -125,7 +125,7 @@ fn is_as_good(window: &[Entry], better: &Position, other: &Position) -> bool {
         && missing(&other.taken, &better.taken).iter().all(is_optional)
 }
 
-/// What may depend on whether an operation without a response took effect.
+/// The purpose for which `may_matter` selects unanswered operations: the results that they could change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Difference {
     /// Only the responses in the window.
@@ -192,8 +192,8 @@ fn between(window: &[Entry], start: u64, end: u64) -> impl Iterator<Item = &Entr
     window.iter().filter(move |entry| start < entry.call && entry.returned().is_some_and(|at| at < end))
 }
 
-/// Returns whether a swap failed although the value that it expected may have been there. Then another value
-/// was there, which perhaps no response shows.
+/// Returns whether a swap failed although the key may have held the expected value. Some write must then have
+/// replaced that value, and it may be an unanswered write that no response shows.
 fn failed_despite_possible_match(
     object: &AnyObject,
     window: &[Entry],

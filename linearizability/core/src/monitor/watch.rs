@@ -67,8 +67,8 @@ pub(super) struct Watch {
     window: Vec<Entry>,
     /// The window is not cut before it has this many operations that ended.
     cut_threshold: usize,
-    /// The steps of the searches and the lengths of their windows, as far as the monitor's allowance has not
-    /// covered them.
+    /// The work that the monitor's average allowance has not covered yet: search steps, plus the length of
+    /// the window for each search.
     pub(super) work: u64,
 }
 
@@ -151,7 +151,8 @@ impl Watch {
         if outcome == Outcome::OutOfSteps {
             outcome = match self.check_by_fast_path(position) {
                 Some(true) => Outcome::Found,
-                // Only a search can show where it gets stuck, and that may take long.
+                // The search is not continued, although only a search can report the states for the alarm: it
+                // may take long.
                 Some(false) => Outcome::Exhausted,
                 None => search.run(*left),
             };
@@ -240,9 +241,10 @@ impl Watch {
         self.cut_threshold = SHORT;
     }
 
-    /// Returns the call with the fewest open operations that is neither very early nor late, and not after
-    /// `limit`. Fewer open operations mean fewer possible positions. An append that no read has shown
-    /// multiplies them by the abandoned writes, so it is avoided first.
+    /// Chooses the call at which to cut: one of the early calls of the window but not the very first, and not
+    /// after `limit`. The fewer operations are open at that call, the fewer positions are possible. An append
+    /// that no read has shown multiplies the positions by the abandoned writes, so avoiding one takes
+    /// priority.
     fn quietest(&self, limit: u64) -> u64 {
         // An abandoned operation may have been called long ago.
         let calls = self.window.iter().filter(|entry| !matches!(entry.end, End::GivenUp));

@@ -23,6 +23,7 @@ impl Pace {
     /// Chooses the next slice, after one that ended with this many bytes.
     pub(crate) fn adjust(&mut self, bytes: usize) {
         let grown = bytes.saturating_sub(self.bytes).max(1) as u64;
+        // Scale the slice so that it would have added `GROWTH` bytes, but lengthen it eightfold at most.
         let steps = (self.steps * Self::GROWTH / grown).clamp(1, Self::MAX_STEPS.min(8 * self.steps));
         *self = Pace { steps, bytes };
     }

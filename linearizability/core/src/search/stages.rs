@@ -12,24 +12,25 @@ pub(crate) enum Sequence {
     /// The operation that was called first, answered or not: most operations take effect soon after their
     /// calls.
     EarliestCall,
-    /// Like `EarliestReturn`, but nothing is left out at first. A search that continues after it found an
-    /// order reaches every state in which the object can be at the end.
+    /// Like `EarliestReturn`, but exact from the start, with no approximate stage. A search that continues
+    /// after it found an order reaches every state in which the object can be at the end.
     Exhaustive,
 }
 
 /// The policy of a search for unanswered operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
-    /// At most this many of them one after the other, and a configuration is not entered again with fewer of
-    /// them used.
+    /// An under-approximation: at most this many unanswered operations follow one another, and a
+    /// configuration is not entered again even if fewer of them were used on the way.
     InARow(u32),
-    /// Each of them may take effect any number of times. The stage is given up if that keeps creating new
-    /// states.
+    /// An over-approximation: each unanswered operation may take effect any number of times. The stage is
+    /// abandoned if that keeps creating new states.
     Unlimited,
     /// Tries everything, in call order. An operation may be used up where it changes nothing, such as a
     /// transfer without funds. So few remain at any time, and the memo stores those.
     InTurn,
-    /// Tries everything, but no configuration is entered again with more of them used.
+    /// Tries everything, but skips a configuration that was entered before with no more unanswered operations
+    /// of any kind used.
     Everything,
 }
 
@@ -75,6 +76,7 @@ pub(super) struct Stages {
 impl Stages {
     pub(super) fn new(sequence: Sequence, unanswered: usize) -> Self {
         let left = sequence.stages(unanswered);
+        // `current` is a placeholder. `is_held_back` starts as true so that `advance` yields the first stage.
         Stages { current: Stage::Everything, left, is_held_back: true, max_states: usize::MAX }
     }
 

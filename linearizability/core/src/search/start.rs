@@ -1,4 +1,4 @@
-//! Sets up searches. The type of the model ends in [`Transitions`], so all of this is compiled once.
+//! Sets up searches. [`Transitions`] erases the type of the model, so this code is compiled only once.
 use super::{
     Search, Sequence,
     later::Later,

@@ -145,6 +145,7 @@ impl<'m, M: Model> States<'m, M> {
         match self.numbers.entry(state) {
             Entry::Occupied(known) => *known.get(),
             Entry::Vacant(vacant) => {
+                // Each state is stored twice: in `states`, and as a key of `numbers`.
                 self.heap_bytes += 2 * block(self.model.heap_bytes(vacant.key()));
                 self.states.push(vacant.key().clone());
                 *vacant.insert(next)

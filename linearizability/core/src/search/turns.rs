@@ -1,10 +1,12 @@
 //! Searches many objects in turns, until all have an order or one is refuted.
 //!
 //! Turns get longer and longer, so that an object that is easily refuted is not kept waiting by a hard one,
-//! and the verdict does not depend on the order of the objects. An object that needs a third turn gets a
-//! second search, which tries candidates in another sequence: no sequence is best for all histories, and the
-//! first to come to an end decides. Within a turn objects and searches are spread over the cores; what one of
-//! them does never depends on another, and of two that end in the same turn the first counts.
+//! and the verdict does not depend on the order of the objects. An object that needs a second turn may get a
+//! second search, its *rival*, which tries candidates in another sequence: no sequence is best for all
+//! histories, and the first search to finish decides.
+//!
+//! Within a turn, objects and searches are spread over the cores. The searches are independent of each other.
+//! If both searches of an object finish in the same turn, the result of the first one is used.
 use std::{
     sync::{
         Mutex,
@@ -72,9 +74,9 @@ pub(crate) trait Cases<'a>: Sync {
     const HAS_HEAD_START: bool = false;
 
     fn count(&self) -> usize;
-    /// Returns how many operations this one has.
+    /// Returns the number of operations on an object.
     fn operations(&self, object: usize) -> usize;
-    /// Returns whether there are enough operations to make threads worth their start.
+    /// Returns whether there are enough operations to justify the cost of starting threads.
     fn are_many(&self) -> bool;
     fn begin(&'a self, object: usize) -> Progress<'a, Self::Refutation>;
     /// Returns a search of the same object in another sequence.
@@ -154,7 +156,7 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
 
     /// Gives each open object one turn, and returns how many steps they took.
     fn run(&self, open: &[usize], steps: u64, is_later: bool) -> Result<u64, Halt> {
-        // Asking how many cores there are takes as long as a short check.
+        // Querying the number of cores takes as long as a short check, so a short turn skips it.
         let is_long = if open.len() > 1 { is_later || self.cases.are_many() } else { steps > RIVALS_FROM };
         let cores = if is_long { cores() } else { 1 };
         let turn = Turn {
@@ -321,6 +323,7 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
 
     /// Notes how many bytes one search holds, and returns how many all hold together.
     fn record_bytes(&self, account: &AtomicUsize, bytes: usize) -> usize {
+        // The wrapping arithmetic also covers a search that shrank: adding `change` then subtracts.
         let change = bytes.wrapping_sub(account.swap(bytes, Ordering::Relaxed));
         self.total_bytes.fetch_add(change, Ordering::Relaxed).wrapping_add(change)
     }

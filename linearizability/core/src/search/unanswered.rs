@@ -72,7 +72,8 @@ impl Unanswered {
         }
     }
 
-    /// Returns the next operation of a kind. If all are used, it repeats one.
+    /// Returns the index, within its kind, of the next operation to take effect. If all that were called are
+    /// used, which only the unlimited stage allows here, the last one is repeated.
     pub(crate) fn next(&self, kind: u32) -> u32 {
         let called = self.called[kind as usize];
         let taken = self.taken[kind as usize];

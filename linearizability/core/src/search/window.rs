@@ -1,8 +1,8 @@
 //! Orders the calls and returns of one object, and gives each operation a slot while it is open.
 //!
-//! A search needs to know which operations are linearized; of those, the ones that have returned are all
-//! linearized or the search is stuck, so that it is enough to say which *open* ones are. Slots number the
-//! open operations, and the set is a word whatever the length of the history.
+//! A search needs to know which operations are linearized. Every operation that has returned is linearized,
+//! or the search could not have passed its return, so it is enough to track the *open* ones. Slots number the
+//! open operations, so the size of that set depends on the concurrency and not on the length of the history.
 
 /// When one operation was called and returned.
 #[derive(Clone, Copy, Debug)]
@@ -60,8 +60,9 @@ impl Kinds {
         self.operations.len()
     }
 
-    /// Returns the set of the first operations of each kind, `counts` of them, if it fits a word. As those of
-    /// a kind take effect in call order, one set is within another if it has no more of any kind.
+    /// Returns a bit set of the first `counts[k]` operations of each kind `k`. All unanswered operations must
+    /// fit in one word. Those of a kind take effect in call order, so one such set is a subset of another if
+    /// it has no more of any kind.
     pub(crate) fn set(&self, counts: &[u32]) -> u64 {
         let of_kind = |(start, count): (&u32, &u32)| ((1 << count) - 1) << start;
         self.starts.iter().zip(counts).map(of_kind).sum()
@@ -95,6 +96,7 @@ impl Window {
         self.deadlines[operation as usize] >= self.returned
     }
 
+    /// Gives each answered operation the lowest slot that is free at its call, and ranks the returns.
     fn assign_slots(&mut self, intervals: &[Interval]) {
         let mut free = std::collections::BinaryHeap::new();
         let mut used = 0;

@@ -44,8 +44,8 @@ impl Bounds {
         self.spend(entries).or_else(|| self.met(0, entries.saturating_mul(4)))
     }
 
-    /// Yields the items of a long loop until a bound is reached. It asks once for every 256 items, because
-    /// reading the clock takes time.
+    /// Yields the items of a long loop until a bound is reached. The bounds are checked only once every 256
+    /// items, because reading the clock is slow.
     pub(crate) fn in_time<T>(&self, items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
         let may_go_on = |(count, _): &(usize, T)| count % 256 < 255 || self.met(0, 0).is_none();
         items.enumerate().take_while(may_go_on).map(|(_, item)| item)

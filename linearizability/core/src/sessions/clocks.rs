@@ -47,7 +47,8 @@ impl Clocks {
         &self.counts[start..start + self.clients]
     }
 
-    /// Returns whether `from` comes before the node `to`; nothing comes before the beginning.
+    /// Returns whether the event `from` precedes the node `to`. No event precedes the beginning, the extra
+    /// node that stands for the initial state.
     pub fn contains(&self, facts: &Facts, from: u32, to: u32) -> bool {
         let from = facts.get(from);
         to < facts.len() && self.of(to)[from.client as usize] > from.place

@@ -1,7 +1,7 @@
 //! Reduces a cycle to a few operations, and a sentence that says why they contradict each other.
 //!
 //! An operation may be removed together with all operations that read its value. Each remaining read keeps
-//! its write, and no further write has to be visible to it. So the cut cannot create a violation.
+//! its write, and no further write has to be visible to it. So such a removal cannot create a violation.
 use std::collections::BTreeSet;
 
 use super::{
@@ -82,7 +82,8 @@ fn events_behind(relation: &Relation<'_>, steps: &[Step], via: Via<'_>) -> BTree
     let mut seen = BTreeSet::new();
     let mut left = steps.to_vec();
 
-    // A proof that takes too long to write down is not used.
+    // Stop if a bound is reached. The proof is then incomplete, and `contradiction` reports `Unknown`
+    // instead.
     while let Some(step) = left.pop()
         && relation.bounds.met(0, 0).is_none()
     {
@@ -200,7 +201,7 @@ pub fn not_clear(history: &History, facts: &Facts) -> Judgement {
     ))
 }
 
-/// Looking at an event again takes about as long as scanning this many entries of a table.
+/// Rechecking one event takes about as long as scanning this many entries of a table.
 const COST: usize = 100;
 
 struct Explainer<'a> {
@@ -228,7 +229,7 @@ impl Explainer<'_> {
         let missed = self.name(first.step.from);
         let reason = self.reason(first.step, demand);
         let reader = self.whole(demand.reader);
-        // The node after all events is the beginning.
+        // The beginning, which stands for the initial state, has the number after all events.
         if first.step.to == self.facts.len() {
             return format!("{reader} missed the write of {missed} ({reason}) and found the initial value");
         }

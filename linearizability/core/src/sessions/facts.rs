@@ -34,7 +34,7 @@ pub struct Event {
     /// The source of the value that it read, if it reads.
     pub source: Option<Source>,
     pub writes: bool,
-    /// It has no response, but took effect, since another operation read its value.
+    /// Whether it is unanswered. Such an operation is an event only if another one read its value.
     pub(crate) is_open: bool,
     pub(crate) call: u64,
     /// `u64::MAX` if it has no response.
@@ -186,6 +186,8 @@ impl Facts {
         for client in 0..self.clients() as u32 {
             for other in (0..self.clients() as u32).filter(|&other| other != client) {
                 let others = self.of_client(other);
+                // Walk the client's events backwards. `first` only moves back too, so one pass over both
+                // suffices.
                 let mut first = others.end;
                 for event in self.of_client(client).rev() {
                     let known = first;
@@ -280,7 +282,7 @@ struct FactsBuilder<'a> {
     order: Vec<u32>,
     /// The writers of each key and value. `None` stands for the initial state.
     writers: FastMap<(u32, u32), Vec<Option<u32>>>,
-    /// Keys whose values come from several operations, and why.
+    /// Keys whose values may combine several operations, or otherwise have no known writer, and the reason.
     joint: FastMap<u32, Unclear>,
     unclear: Option<(u32, Unclear)>,
 }
@@ -311,14 +313,15 @@ impl<'a> FactsBuilder<'a> {
         FactsBuilder { packed, order, writers, joint, unclear: None }
     }
 
-    /// Returns the source of the value that `number` read, or why that is unclear. A writer has its number in
-    /// the history here.
+    /// Returns the source of the value that operation `number` read, or why that is unclear. `Source::Event`
+    /// holds a number in the history here, which `facts` later replaces with the index of the event.
     fn source(&self, number: u32, value: Symbol) -> Result<Source, Unclear> {
         let key = self.packed[number as usize].key.0;
         if let Some(&why) = self.joint.get(&key) {
             return Err(why);
         }
         let all = self.writers.get(&(key, value.0)).map_or(&[][..], |writers| writers);
+        // A compare-and-set that writes the value it expects cannot have read its own write.
         let mut others = all.iter().filter(|writer| **writer != Some(number));
         match (others.next(), others.next()) {
             (Some(only), None) => Ok(only.map_or(Source::Initial, Source::Event)),

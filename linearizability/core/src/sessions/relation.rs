@@ -135,8 +135,8 @@ impl<'f> Relation<'f> {
         self.derived.len() as u32
     }
 
-    /// Returns all events in an order that respects the relation, or the nodes that are on a cycle or behind
-    /// one.
+    /// Sorts the events topologically (Kahn's algorithm). If there is a cycle, returns the nodes that are on
+    /// a cycle or reachable from one.
     pub(crate) fn order(&self) -> Result<Vec<u32>, Vec<u32>> {
         let nodes = self.facts.events.len() + 1;
         let mut waits_for = vec![0_u32; nodes];
@@ -176,15 +176,16 @@ impl<'f> Relation<'f> {
         let read = (0..self.facts.len()).filter_map(|reader| Some((self.source(reader)?, reader)));
         // Neither session order nor time has a cycle, so every cycle goes through one of these.
         let pairs = derived.chain(read).filter(|&(from, to)| is_together(from) && is_together(to));
-        // The shortest cycle is the easiest to explain, but the explanation needs time, too.
+        // The shortest cycle is the easiest to explain. Stop comparing once half of the budget is spent,
+        // because the explanation needs the rest.
         let pairs =
             (0..CYCLES).zip(pairs).take_while(|(index, _)| *index == 0 || !self.bounds.is_half_spent());
         let cycles = pairs.filter_map(|(_, (from, _))| self.path(from, from, self.known()));
         Err(cycles.min_by_key(Vec::len).expect("a component has cycles"))
     }
 
-    /// Marks the nodes of one strongly connected component. Each node that is `left` must follow another one
-    /// of them.
+    /// Marks the nodes of one strongly connected component. Each node in `left` must have a predecessor in
+    /// `left`.
     fn one_component(&self, left: &[u32]) -> Vec<bool> {
         let nodes = self.facts.events.len() + 1;
         let mut is_left = vec![false; nodes];

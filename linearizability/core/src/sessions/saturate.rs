@@ -23,8 +23,9 @@ pub(super) struct Constraints<'a> {
     pub(super) saturated: &'a Saturated,
 }
 
-/// This order says which events must come before (`clocks`) and after (`first`) each event. `ranks` is each
-/// event's number of predecessors minus its number of successors, so sorting by it gives a topological order.
+/// The saturated relation: which events must come before (`clocks`) and after (`first`) each event. `ranks`
+/// is each event's number of predecessors minus its number of successors, so sorting by it gives a
+/// topological order.
 pub(super) struct Saturated {
     pub(super) clocks: Clocks,
     pub(super) first: FirstAfter,
@@ -44,8 +45,8 @@ impl Stop {
     }
 }
 
-/// Derives what must come before each event. Each round is paid for before it begins, so a round that is too
-/// large is never begun.
+/// Derives what must come before each event. The cost of each round is charged to `bounds` in advance, so a
+/// round that would exceed them never starts.
 pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop> {
     let within = |met: Option<Why>| met.map_or(Ok(()), |why| Err(Stop::Bound(why)));
     let mut relation = Relation::new(facts, bounds);

@@ -1,8 +1,9 @@
 //! Checks sequential consistency: one order of all operations on all objects that respects each client's
 //! order.
 //!
-//! It is not local: two objects may each have an order, and together none (the store buffer of every
-//! textbook). So all objects that share clients are searched together. In order of cost:
+//! Sequential consistency is not local: two objects may each have an order while the two together have none,
+//! as in the store-buffering litmus test. So all objects that share clients are searched together. The
+//! methods, from the cheapest:
 //!
 //! 1. where each read's write is known, `saturate` refutes most of what can be refuted;
 //! 2. there, an `Ordering` of the writes decides the rest;

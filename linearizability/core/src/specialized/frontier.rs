@@ -64,16 +64,16 @@ impl Configuration {
             && self.used.iter().zip(&*other.used).all(|(mine, theirs)| mine <= theirs)
     }
 
-    /// Returns whether the two differ only in what they have used up: operations without a response, and
-    /// fences. Each unanswered acquisition raises the fence, so configurations that had to have equal fences
-    /// would hardly ever be merged.
+    /// Returns whether the two differ only in their fences and in the unanswered operations that they used.
+    /// Fences are ignored because each unanswered acquisition raises the fence: if they had to be equal,
+    /// configurations would hardly ever be merged.
     fn is_like(&self, other: &Self) -> bool {
         self.linearized == other.linearized && self.state.holder == other.state.holder
     }
 }
 
-/// Numbers the acquisitions of an owner, or with `acquires` false its releases. Unanswered operations of one
-/// kind are interchangeable.
+/// Returns the index of the *kind* for an owner's acquisitions or, if `acquires` is false, its releases.
+/// Unanswered operations of one kind are interchangeable.
 fn kind(owner: u32, acquires: bool) -> usize {
     2 * owner as usize + usize::from(acquires)
 }
@@ -170,9 +170,11 @@ impl Trails {
 /// that they used.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keep {
-    /// At most this many, those that used the fewest. An order that is found is valid.
+    /// Keep at most this many, those that used the fewest. This under-approximates, so an order that is found
+    /// is valid.
     Cheapest(usize),
-    /// One that has the lowest fence, and used only what all of them used. A refutation is valid.
+    /// Merge them into one that has the lowest fence and the lowest count of each kind. This
+    /// over-approximates, so a refutation is valid.
     Common,
 }
 

@@ -116,8 +116,8 @@ impl<'a> Sweep<'a> {
         Some(())
     }
 
-    /// Returns the first acquisition whose fence was given before, or is below one that had been given when
-    /// it was called.
+    /// Returns the first acquisition whose fence is a duplicate, or is below a fence that had been returned
+    /// before its call.
     fn wrong_fence(&self) -> Option<u32> {
         let mut given = BTreeSet::new();
         let mut too_low = BTreeSet::new();

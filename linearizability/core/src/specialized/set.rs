@@ -76,6 +76,8 @@ impl Branch {
                 .iter()
                 .all(|theirs| mine.iter().any(|mine| mine.subsumes(theirs)))
         };
+        // This branch must have linearized every read that `other` has. Only elements with a frontier of
+        // their own in either branch can differ.
         other.linearized & !self.linearized == 0 && self.own.keys().chain(other.own.keys()).all(covers)
     }
 }

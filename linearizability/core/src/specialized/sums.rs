@@ -7,9 +7,9 @@
 //! [`ledger`] has the operations as sums, [`walk`] searches and defines the terms, [`subset`] finds the
 //! changes, and [`cut`] puts them in order.
 //!
-//! To refute a history, a walk has to try all of its past. So when the walk stalls, the last operations are
-//! also checked by themselves, from a read on, as if no unanswered operation had taken effect before. If they
-//! have no order, the whole has none.
+//! To refute a history, a walk has to exhaust all choices since its start. So when the walk stalls, the last
+//! operations are also checked by themselves, from a read on, with all unanswered operations still available.
+//! If they have no order, the whole history has none.
 //!
 //! The *walk* is this search, and an *excerpt* is such a run of last operations. Each further excerpt is
 //! twice as long, and waits for a stall that is four times as long.
@@ -116,7 +116,7 @@ pub(crate) fn refuted_excerpt(operations: Operations<'_>, last: u32, options: &O
     })
 }
 
-/// Returns whether a walk ends in a refutation, within a few stalls' worth of steps.
+/// Returns whether a walk ends in a refutation within `5 * STALL` steps, and within the bounds of `options`.
 fn refutes(walk: &mut Walk, options: &Options) -> bool {
     let mut steps = 0;
     while steps < 5 * STALL && options.exceeded(walk.bytes()).is_none() {

@@ -34,7 +34,7 @@ struct Moment {
 pub(super) enum Plan {
     /// The first turns of all clients come together, then their second ones, and so on.
     InStep,
-    /// It has no length, and its ties are ignored.
+    /// The moment is not stretched, and its ties are ignored.
     Ignored,
     /// Each turn has a position of its own.
     InOrder(Vec<u64>),
@@ -90,8 +90,7 @@ impl Moments {
         self.moments.iter().any(|moment| moment.is_shared)
     }
 
-    /// Returns a new call and return for each operation, or none if there is no room for that before the end
-    /// of time.
+    /// Returns a new call and return for each operation, or `None` if the stretched times would overflow.
     pub(super) fn stretched(&self, plans: &[Plan]) -> Option<(Vec<(u64, u64)>, Clock)> {
         // Each call and return gets a position within its moment. An operation spans the whole moment, unless
         // a turn narrows it.

@@ -73,6 +73,7 @@ impl<'a> Tree<'a> {
     /// Returns a value that can lie at the bottom of this range.
     pub(super) fn bottom(&self, start: usize, end: usize) -> Option<usize> {
         let (first_return, last_call) = self.bounds(start, end)?;
+        // The push must be able to precede every push of the range, and the pop to follow every pop.
         self.find(1, (0, self.size), (start, end), &|node| {
             node.has_values && node.first_push_call <= first_return && node.last_pop_return >= last_call
         })

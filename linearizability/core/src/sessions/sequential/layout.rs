@@ -34,7 +34,7 @@ pub(super) struct Call {
     pub(super) class: u32,
     /// Its number among the events of the facts, or `NONE`.
     pub(super) event: u32,
-    /// It has no response, and need not have taken effect.
+    /// Whether it is unanswered and need not have taken effect.
     pub(super) is_optional: bool,
     /// The enabled operation with the lowest hint is tried first.
     pub(super) hint: i64,
@@ -44,14 +44,14 @@ pub(super) struct Call {
     pub(super) returned: u64,
 }
 
-/// Clients and objects that have nothing to do with the others.
+/// A connected component: clients and objects that share no operation with those of another part.
 pub(super) struct Part {
     pub(super) clients: Vec<u32>,
     pub(super) objects: Vec<u32>,
 }
 
 impl<'a> Layout<'a> {
-    /// The search begins near an order, if one is given.
+    /// `near` is an order of operations that the search tries first, or empty.
     pub(super) fn new(
         history: &History,
         constraints: Option<Constraints<'a>>,

@@ -1,10 +1,10 @@
 //! Finds a sequential order when every read's write is known. It then suffices to order the writes of each
 //! key.
 //!
-//! Once they are ordered, and the implied relation has no cycle, each read comes between its write and the
-//! next one in any order that respects the relation. So writes are placed one after the other, per key, the
-//! likely ones first, and after each placement all that follows from it is derived, as in
-//! [`saturate`](super::super::saturate); a contradiction takes the last placement back.
+//! Once the writes are ordered and the implied relation has no cycle, each read comes between its write and
+//! the next one in any order that respects the relation. So the search places the writes of each key one
+//! after the other, the likely ones first. After each placement it derives all consequences, as in
+//! [`saturate`](super::super::saturate), and it backtracks on a contradiction.
 //!
 //! The relation stays transitively closed. For each event, it stores how many events of each client precede
 //! it, and the first event of each client that follows it. A new pair changes a prefix or a suffix of each
@@ -51,7 +51,7 @@ enum Stop {
     Bound(crate::Why),
 }
 
-/// A choice of the search: whose next write comes next among all writes of the key.
+/// A choice point of the search: which client's next write comes next among all writes of the key.
 struct Frame {
     /// How many writes at the start of the list are placed already.
     listed: usize,
@@ -172,7 +172,8 @@ impl<'a> Ordering<'a> {
         writer.places.get(place).map(|&place| self.facts.at(writer.client, place))
     }
 
-    /// The write that was just placed comes before all that are not.
+    /// Orders the write that was just placed before all unplaced writes of its key, and derives the
+    /// consequences.
     fn place(&mut self, key: u32, writer: usize, bounds: &Bounds) -> Result<(), Stop> {
         let of = &self.facts.writers[key as usize][writer];
         let write = self.facts.at(of.client, of.places[self.placed[key as usize][writer] - 1]);
@@ -228,6 +229,8 @@ impl<'a> Ordering<'a> {
             let events = self.facts.of_client(client);
             let first = future[client as usize].min(events.len() as u32);
             for event in events.start + first..events.end {
+                // The relation is transitive, so if this row already has the past, the later rows of its
+                // client do too.
                 if !self.change(Past, event, &past) {
                     break;
                 }

@@ -1,11 +1,13 @@
 //! The search for a sequential order.
 //!
-//! A configuration is how far each client has come, and the state of each object; each is entered once. An
-//! operation that is next for its client, possible now, and leaves every state unchanged in which it is
-//! possible is applied at once: an order that has it later stays one if it is moved to here. Where it is
-//! known who reads which write, two rules leave out what cannot work: an operation waits for all that
-//! [`saturate`](super::saturate) puts before it, and a write waits for the readers of what it overwrites. If
-//! real time counts, an operation waits for all that returned before it was called.
+//! A configuration is the position of each client and the state of each object. The search enters each
+//! configuration once, and prunes by these rules:
+//!
+//! * A read-only operation that is next for its client and possible now is applied at once: moving it here
+//!   from later in an order keeps that order valid.
+//! * Where the write of each read is known, an operation waits for all that [`saturate`](super::saturate)
+//!   puts before it, and a write waits for the readers of the value that it overwrites.
+//! * If real time counts, an operation waits for all that returned before it was called.
 //!
 //! Each part of the layout is searched by itself. Node `facts.len() + key` stands for a key's initial value.
 use super::layout::{Call, Layout, NONE, Part};
@@ -173,7 +175,8 @@ impl<'a> Search<'a> {
             + self.candidates.capacity() * 4
     }
 
-    /// Settles a new configuration and lists what to try in it; true when all that must take effect did.
+    /// Applies the eager reads, and pushes a frame with the candidates of the resulting configuration, or
+    /// with none if it was entered before. Returns true once every required operation has taken effect.
     fn enter(&mut self) -> bool {
         while self.read_what_can_be_read() {}
         if self.required == 0 {
@@ -242,7 +245,8 @@ impl<'a> Search<'a> {
         self.transitions[object as usize].step(state, call.class, branch)
     }
 
-    /// Returns whether a write has nothing to wait for.
+    /// Returns whether a write may take effect: its predecessors in the saturated relation are applied, and
+    /// so are all reads of the value that it overwrites.
     fn is_ready(&self, call: &Call) -> bool {
         let (Some(progress), Some(constraints)) = (&self.progress, self.layout.constraints) else {
             return true;

@@ -58,7 +58,8 @@ impl Cut {
         (cut, order)
     }
 
-    /// From here to the next read, every transfer counts as covered and every test as right.
+    /// Makes the balances unknown: until the next read, every transfer counts as covered and every test
+    /// passes.
     pub(super) fn forget_balances(&mut self, ledger: &Ledger) {
         self.at.balances = None;
         let with_reads = false;
@@ -108,8 +109,8 @@ impl Cut {
         }
     }
 
-    /// Returns the cut after this change or read, if it can take effect now. The caller knows that a read is
-    /// right.
+    /// Returns the cut after this change or read, if it can take effect now. For a read, the caller has
+    /// already checked the balances that it found.
     fn after(&self, ledger: &Ledger, number: u32, order: &mut Vec<u32>) -> Option<Cut> {
         let entry = ledger.get(number);
         // An entry that was called after the deadline must wait for an open one.

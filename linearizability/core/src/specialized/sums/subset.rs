@@ -52,6 +52,7 @@ pub(super) fn each(
 
     // The least sum of an account takes all its withdrawals, and the greatest all its deposits. No subset
     // exists if the wanted difference lies outside that range.
+    // Each account's `room` is the pair (wanted - least, greatest - wanted). Both sums start at 0.
     let mut room = rest.into_iter().map(|rest| (rest, -rest)).collect::<Vec<_>>();
     if !room.is_empty() {
         for group in &groups {

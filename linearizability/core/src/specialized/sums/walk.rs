@@ -120,7 +120,7 @@ impl Walk {
         walk
     }
 
-    /// Creates a walk that gives up where it would find an order.
+    /// Creates a walk that can only refute: it ends with `End::GaveUp` instead of an order.
     pub(super) fn refuting(ledger: Ledger) -> Self {
         Walk { can_find: false, ..Walk::new(ledger) }
     }
@@ -141,6 +141,7 @@ impl Walk {
         if visits.iter().any(|used| is_within(used, &cut.used)) {
             return;
         }
+        // A *variant* reaches a known position of a counter with other increments spent: see `VARIANT_DELAY`.
         let is_variant = self.ledger.is_counter
             && visits.iter().any(|used| !saves_scarce_amount(&self.ledger, &cut, used));
         visits.retain(|used| !is_within(&cut.used, used));
@@ -374,7 +375,8 @@ fn add_unanswered<'a>(groups: &mut Vec<Group<'a>>, ledger: &'a Ledger, cut: &Cut
     }
 }
 
-/// Returns whether a leap leaves out nothing that had returned when one of its entries was called.
+/// Returns whether a leap respects real time: it includes every entry that had returned when one of its own
+/// entries was called, apart from tests that may pass on the way.
 fn keeps_time(ledger: &Ledger, cut: &Cut, leap: &Leap) -> bool {
     let Some(last) = leap.changes.last().copied().max(leap.read) else { return true };
     let time = ledger.get(last).call;
