@@ -39,9 +39,9 @@
 //!
 //! Sequential consistency applies to every type. The others need to know which write a read saw: registers
 //! and stores whose values, where read, were written once. A successful `cas` reads `from` and writes `to`. A
-//! failed one saw something else, an `append` saw what it does not say, and a value written twice may come
-//! from either: such operations are left out, which can hide a violation but not invent one. So a violation
-//! without them is real; otherwise the model is [`Judgement::NotApplicable`].
+//! failed `cas` and an `append` do not record the value that they saw, and a read of a value that was written
+//! twice may have seen either write. Such operations are left out, which can hide a violation but not invent
+//! one. So a violation without them is real; otherwise the model is [`Judgement::NotApplicable`].
 //!
 //! Causal memory (Ahamad et al. 1995) is another model: two readers may see two writes of a key in different
 //! orders forever. Stores that converge do not do that. Neither model implies the other.
@@ -158,9 +158,9 @@ pub fn check_consistency(history: &History, model: Consistency, options: &Option
     }
 }
 
-/// Returns the models weaker than linearizability, the stronger ones first, each with its judgement: for a
-/// history that is known not to be linearizable. What follows from a stronger model that holds is not checked
-/// again, and a model that reaches a bound is violated if a weaker one is.
+/// Judges a history that is known not to be linearizable by each weaker model, the stronger ones first. A
+/// model is not checked if a stronger one holds, and a model that reaches a bound is violated if a weaker one
+/// is.
 ///
 /// Each model may take [`Options::steps`], and all of them together [`Options::timeout`].
 pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, Judgement)> {

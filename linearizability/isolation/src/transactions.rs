@@ -43,8 +43,8 @@
 //!
 //! A violation is certain. [`Verdict::Holds`] is certain for the observed history too: there is an order that
 //! explains every read. [`Verdict::NoAnomalyFound`] says less: several transactions appended to a list and no
-//! transaction read it afterwards, so the order of these appends was not seen. (That it is serializable is
-//! never in doubt: if the known dependencies have no cycle, any order that they allow explains the reads.)
+//! transaction read it afterwards, so the order of these appends was not seen. (Serializability is always
+//! decided for lists: if the known dependencies have no cycle, any order that they allow explains the reads.)
 //!
 //! - An aborted transaction's appends must not be seen, and its reads do not count.
 //! - A transaction of unknown outcome counts as committed if a committed one read what it appended, and as

@@ -1,4 +1,4 @@
-//! Causal consistency and the session guarantees: what must be visible to each read.
+//! Checks causal consistency and the session guarantees, by the writes that must be visible to each read.
 //!
 //! For each client and key, only the latest write that must be visible gets a pair. The client's earlier
 //! writes come before that one by session order, so pairs for them would add nothing.
@@ -197,12 +197,13 @@ fn sessions(facts: &Facts) -> impl Iterator<Item = std::ops::Range<u32>> + use<>
     (0..facts.clients() as u32).map(|client| facts.of_client(client)).collect::<Vec<_>>().into_iter()
 }
 
-/// For each client that writes the key one more than the place of its latest write; 0 for none. Shared, since
-/// most events change nothing.
+/// A vector clock over the clients that write the key: one more than the place of each one's latest write, or
+/// 0 for none. Clocks are shared, since most events do not change them.
 type Latest = Option<Rc<[u32]>>;
 
-/// Writes-follow-reads, `(wr·so?)⁺·wr·so?`, for one key. A write *follows* what its client had read before,
-/// and what that follows. Once a client has read a write, all that this write follows must be visible to it.
+/// Checks writes-follow-reads, `(wr·so?)⁺·wr·so?`, for one key. A write *follows* the writes that its client
+/// had read before and, transitively, those that they follow. Once a client has read a write, all writes that
+/// it follows must be visible to that client.
 struct Followed {
     key: u32,
     /// Which of the key's writers each client is.

@@ -1,5 +1,5 @@
-//! The anomalies by name: what one transaction's reads show by themselves, and cycles of dependencies (Adya
-//! 1999).
+//! The kinds of anomalies: those that a transaction's reads show by themselves, and cycles of dependencies
+//! (Adya 1999).
 //!
 //! Elle is Jepsen's checker of transactions.
 use std::fmt;
@@ -115,7 +115,8 @@ pub struct Anomaly {
     pub explanation: Vec<String>,
     /// The dependencies of a cycle, from each transaction to the next; otherwise none.
     pub cycle: Vec<Edge>,
-    /// Whether no shorter cycle of its kind exists. In a vast tangle of cycles the search for it is given up.
+    /// Whether it is certain that no shorter cycle of its kind exists. In a graph with very many cycles, the
+    /// search for the shortest stops early.
     pub is_shortest: bool,
 }
 

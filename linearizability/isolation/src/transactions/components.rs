@@ -1,4 +1,4 @@
-//! Strongly connected components (Tarjan 1972): where cycles are, in linear time.
+//! Finds strongly connected components (Tarjan 1972), which locate all cycles in linear time.
 //!
 //! Snapshot isolation forbids only cycles without two `rw` in a row, which a *sparse* view finds. A *state*
 //! is `node * stride + after_rw`, where `stride` is 2 in a sparse view. Otherwise states are nodes.
@@ -134,11 +134,12 @@ impl Tarjan<'_> {
     }
 
     fn lower(&mut self, state: u32, to: u32) {
-        // A finished component lowers no low-link.
+        // A state of a finished component has the low-link `UNSEEN`, the maximum, so it lowers nothing here.
         self.low[state as usize] = to.min(self.low[state as usize]);
     }
 
-    /// If nothing below leads further up, the top of the stack is a component.
+    /// If no descendant of `state` reaches an earlier state, `state` is the root of a component, which is
+    /// popped off the stack.
     fn leave(&mut self, state: u32) {
         if self.low[state as usize] != self.index[state as usize] {
             return;

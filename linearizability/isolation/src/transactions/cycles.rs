@@ -1,8 +1,8 @@
 //! Finds the classes of cycles that occur, and a shortest cycle of each.
 //!
-//! Whether there is a cycle at all, and one that rules out a level, is decided by components, in linear time.
-//! Only then are cycles searched for, to be shown: from each transaction on a cycle, never deeper than the
-//! best so far.
+//! Strongly connected components decide in linear time whether there is any cycle, and whether one rules out
+//! a level. Only then does a search look for cycles to show. It starts from each transaction on a cycle, and
+//! never goes deeper than the shortest cycle so far.
 //!
 //! A cycle is *sparse* if it has no two `rw` in a row. Snapshot isolation forbids exactly those.
 use std::mem::discriminant;
@@ -130,7 +130,8 @@ impl SearchArea<'_> {
         let mut bound = u32::MAX;
         let mut is_exhaustive = true;
         for &start in self.starts.members.iter().filter(|&&start| self.can_start(class, start)).take(tries) {
-            // The first one is always searched: from there, a component promises a cycle.
+            // The first start is always searched, because no work has been charged yet. Its component
+            // guarantees a cycle.
             if search.work - work_before > MAX_WORK {
                 is_exhaustive = false;
                 break;
@@ -227,9 +228,9 @@ fn is_sparse(walk: &[(u32, Kinds)]) -> bool {
     !(0..walk.len()).any(|index| is_rw(index) && is_rw(index + 1))
 }
 
-/// Returns a part of a closed walk that comes to no transaction twice, and where no `rw` follows another
-/// unless one does so in all of it. There is one: cut where a transaction occurs twice, the two parts are
-/// closed walks; if the ends of one are both `rw`, then neither end of the other is.
+/// Reduces a closed walk to a simple cycle, which visits no transaction twice. If the walk is sparse, so is
+/// the cycle. Such a cycle always exists: a walk that is cut at a repeated transaction falls into two closed
+/// walks, and if both ends of one are `rw`, then neither end of the other is.
 fn simple(mut walk: Walk) -> Walk {
     let find_repeat = |walk: &Walk| {
         let mut indices = FastMap::default();

@@ -224,8 +224,8 @@ impl Versions<'_> {
         }
     }
 
-    /// Returns a dependency of this kind, with its reason. The reason is looked up again, since few are ever
-    /// asked for.
+    /// Returns a dependency of this kind, with its reason. The graph does not store reasons, since only the
+    /// few edges of reported cycles need one.
     pub(super) fn edge(&self, from: u32, to: u32, kind: Kinds) -> Edge {
         let [earlier, later] = [from, to].map(|number| &self.history.transactions()[number as usize]);
         let dependency = match kind {

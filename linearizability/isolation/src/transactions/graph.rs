@@ -17,6 +17,7 @@ impl Kinds {
     /// An edge out of a junction.
     pub(super) const FREE: Kinds = Kinds(32);
 
+    /// Returns the union of two sets.
     pub(super) const fn and(self, other: Kinds) -> Kinds {
         Kinds(self.0 | other.0)
     }

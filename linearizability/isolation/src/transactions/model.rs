@@ -218,6 +218,7 @@ pub fn check_within(history: &TransactionHistory, options: &Options) -> Report {
     }
 }
 
+/// Returns the kinds of G0 cycles that consist of committed transactions alone.
 fn committed_cycles(history: &TransactionHistory, anomalies: &[Anomaly]) -> Vec<AnomalyKind> {
     let is_committed = |&number: &usize| history.transactions()[number].status == Status::Committed;
     let found = anomalies.iter().filter(|anomaly| matches!(anomaly.kind, AnomalyKind::G0(_)));

@@ -72,7 +72,8 @@ pub(super) type Walk = Vec<(u32, Kinds)>;
 
 #[derive(Clone, Copy)]
 struct Step {
-    /// Which search wrote this.
+    /// The number of the search that wrote this. Entries with another stamp count as unvisited, so the table
+    /// is never cleared.
     stamp: u32,
     /// The number of dependencies on the path from the start.
     length: u32,
@@ -116,8 +117,8 @@ impl<'g> Search<'g> {
         self.queue.clear();
         let graph = self.graph;
 
-        // A junction that `start` enters may lead straight back to it, which is not a cycle. It counts only
-        // if others enter it.
+        // A junction that `start` enters may lead straight back to `start`, which is not a cycle. The edge
+        // back counts only if another transaction enters that junction.
         let mut own_junctions = FastSet::default();
         let leads_back = |junction: u32| graph.arcs(junction).iter().any(|arc| arc.to == start);
         for &arc in graph.arcs(start) {

@@ -25,7 +25,7 @@ pub(super) struct Versions<'h> {
     first_operation: Vec<u32>,
 }
 
-/// A list, and who appended what to it.
+/// A list, with the transaction that appended each value.
 pub(super) struct List<'h> {
     pub(super) key: &'h Value,
     appends: FastMap<&'h Value, Append>,

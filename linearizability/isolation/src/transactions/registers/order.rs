@@ -5,8 +5,9 @@
 //! (Papadimitriou 1979 calls this a polygraph). The remaining pairs are first tried in a topological order of
 //! the transactions, and then pair by pair.
 //!
-//! Snapshot isolation allows a cycle in which two `rw` follow each other (Cerone & Gotsman 2016). For it,
-//! each transaction has a second node, where an `rw` ends and from which none goes on.
+//! Snapshot isolation allows a cycle in which two `rw` follow each other (Cerone & Gotsman 2016). To hide
+//! such cycles, each transaction has a second node: every `rw` edge ends at a second node, and no `rw` edge
+//! leaves one.
 //!
 //! Estimates of when each transaction took effect break the ties in topological orders.
 use std::{cmp::Reverse, collections::BinaryHeap};
@@ -53,9 +54,9 @@ struct Pair {
 const MAX_REACH_BITS: u64 = 1 << 30;
 /// The maximum number of pairs that are examined one by one.
 const MAX_PAIRS: usize = 3_000_000;
-/// How many pairs that nothing decides are tried in both orders, …
+/// The maximum number of branchings, each of which tries both orders of a pair that no cycle forces.
 const MAX_TRIES: usize = 200;
-/// … and how many pairs are looked at for that, so that it ends within seconds.
+/// The maximum number of pairs that all branchings together examine, so that the search ends within seconds.
 const MAX_WORK: usize = 12_000_000;
 
 /// The bounds of a search, and how much of them is left.
@@ -174,6 +175,7 @@ impl<'a> Precedence<'a> {
             return;
         }
         self.arc(from, to, kind, key);
+        // Any edge other than an `rw` may follow an `rw`, so it also leaves from the second node.
         let second = self.second(from);
         if second != from {
             self.arc(second, to, kind, key);
@@ -229,8 +231,8 @@ impl<'a> Precedence<'a> {
         }
     }
 
-    /// Returns all nodes, each after those that lead to it, and otherwise in the order in which transactions
-    /// took effect, or `None` if there is a cycle.
+    /// Sorts the nodes topologically, and breaks ties by `moments`, the estimates of when the transactions
+    /// took effect. Returns `None` if there is a cycle.
     fn sorted_nodes(&self, moments: &[u64]) -> Option<Vec<u32>> {
         let mut in_degree = vec![0_u32; self.arcs.len()];
         for arc in self.arcs.iter().flatten() {
@@ -303,6 +305,8 @@ impl<'a> Precedence<'a> {
                 !first_closes && !second_closes
             });
 
+            // Both orders of this pair close a cycle, so the edges chosen so far allow no solution. Report
+            // the milder cycle.
             if let Some(pair) = contradiction {
                 let [one, other] = [true, false].map(|is_first| {
                     let mut ordered = self.clone();
@@ -360,7 +364,7 @@ impl<'a> Precedence<'a> {
         }
     }
 
-    /// Orders each pair as its transactions can follow one another, by these moments.
+    /// Guesses the order of each pair from a topological order of the graph, with ties broken by `moments`.
     fn guessed(&self, open: &[Pair], moments: &[u64]) -> Vec<(Pair, bool)> {
         let mut ranks = vec![0_u32; self.arcs.len()];
         let sorted_nodes = self.sorted_nodes(moments).unwrap_or_default();
@@ -389,8 +393,8 @@ impl<'a> Precedence<'a> {
             || readers.any(|&reader| reach.leads(self.second(later), reader))
     }
 
-    /// Returns a shortest cycle, where there is one; in a large tangle, one of the shortest through some of
-    /// its nodes.
+    /// Returns a shortest cycle; the graph must have one. In a large graph, it is the shortest through some
+    /// of the nodes.
     fn cycle(&self) -> Anomaly {
         /// The maximum number of start nodes.
         const MAX_STARTS: usize = 2_000;
@@ -412,8 +416,8 @@ impl<'a> Precedence<'a> {
         self.to_anomaly(&shortest.expect("some nodes could not be put in turn"), starts < MAX_STARTS)
     }
 
-    /// Returns the shortest path from a transaction back to it, if it is shorter than another; without the
-    /// junctions.
+    /// Returns the shortest cycle through a transaction, without the junctions, if it is shorter than
+    /// `bound`.
     fn walk(&self, start: u32, bound: usize) -> Option<Vec<(u32, Arc)>> {
         let mut reached_by: Vec<Option<(u32, Arc)>> = vec![None; self.arcs.len()];
         let mut queue = std::collections::VecDeque::from([start]);

@@ -34,7 +34,7 @@ pub(super) struct Key<'h> {
 #[derive(Clone, Copy)]
 struct Write {
     transaction: u32,
-    /// The same transaction did not write to it again.
+    /// Whether this is its transaction's final write to the register.
     is_last: bool,
 }
 

@@ -1,5 +1,5 @@
-//! The anomalies that one read shows, or two: each is sought before any cycle, since cycles rest on the
-//! order.
+//! Finds the anomalies that one or two reads show. This runs before the search for cycles, because the
+//! dependencies are valid only for lists with a consistent version order.
 //!
 //! G1a is a read of an aborted append, and G1b a read of an intermediate state (Adya 1999).
 use super::{List, Versions};
