@@ -256,7 +256,7 @@ pub enum HistoryError {
     Named {
         /// The client's name in the file.
         name: String,
-        /// The error itself. The file does not have the number in its `client`.
+        /// The underlying error. Its `client` is a placeholder that does not occur in the file.
         error: Box<HistoryError>,
     },
     /// Another error, about times that the file writes as dates or with a fraction.
@@ -264,7 +264,7 @@ pub enum HistoryError {
     Dated {
         /// The error message, with the times as the file writes them.
         message: String,
-        /// The error itself. The file does not have its times as these numbers.
+        /// The underlying error. Its times are ticks, which the file does not show.
         error: Box<HistoryError>,
     },
     /// The file holds transactions, and something is wrong with them.
@@ -306,7 +306,7 @@ impl HistoryError {
         Self::NoOperation { line, reason }
     }
 
-    /// Asks what a response means that the operation's model does not have.
+    /// Returns the error that asks for the meaning of a response which the operation's model does not allow.
     pub(crate) fn unclear_response(line: usize, function: Function, field: &str, text: &str) -> Self {
         let name = function.name();
         let status = question(&format!("{name}:{text}"));

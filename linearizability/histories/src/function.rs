@@ -35,7 +35,8 @@ pub enum Function {
     GetVersioned,
     PutIfVersion,
     CasIfVersion,
-    /// No file names it, so it is not in `ALL`: only the reader of etcd's files makes its requests.
+    /// A request to etcd. Files never name this function, so it is not in `ALL`: only the reader of etcd's
+    /// files creates it.
     Etcd,
 }
 
@@ -56,7 +57,7 @@ const SYNONYMS: [(&str, Function); 36] = [
     ("w", Write),
     ("put-if-absent", Cas),
     ("setnx", Cas),
-    // Stores have it with a key, registers without; a write may have either.
+    // A store's `set` has a key and a register's has none. `Write` allows both.
     ("set", Write),
     ("del", Delete),
     ("compare-and-set", Cas),
@@ -297,7 +298,7 @@ impl Function {
             },
             Remove | Contains => DataTypes::of(&[Set]),
             Insert | DeleteMin => DataTypes::of(&[PriorityQueue]),
-            // Stores count, too, and keep the sum under a key.
+            // A key-value store may support increments too, on the number under a key.
             Inc | Dec | FetchAdd => DataTypes::of(&[KeyValue, Counter]),
             Transfer => DataTypes::of(&[Bank]),
             Acquire => match output {

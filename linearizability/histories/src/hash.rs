@@ -46,7 +46,8 @@ impl Hasher for WordHasher {
         self.write_u64(word as u64);
     }
 
-    /// The table takes the lowest bits for the bucket and the highest for the tag: fold the good ones down.
+    /// The hash table uses the lowest bits for the bucket and the highest for the tag. A multiplication mixes
+    /// the high bits best, so they are folded into the low ones.
     #[inline]
     fn finish(&self) -> u64 {
         self.0 ^ (self.0 >> 29)

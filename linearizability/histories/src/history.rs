@@ -1,7 +1,8 @@
 //! A history: the clients' calls and responses, with their times.
 //!
 //! Operations keep the order in which they were given; that index is their number everywhere in this crate.
-//! They are packed into 56 bytes each, values as symbols, so that a million of them are no burden.
+//! Each is packed into 56 bytes, with its values interned as symbols, so that a million of them fit in
+//! memory.
 use std::sync::Arc;
 
 use crate::{
@@ -54,7 +55,7 @@ pub struct History {
     clock: Option<Arc<Clock>>,
     /// The file's own spellings of clients, accounts and times, for messages.
     names: Arc<Names>,
-    /// How many lines of the file were no operations.
+    /// How many lines of the file were skipped because they are not operations.
     left_out: usize,
     /// How the operations of the file ended, if its format has words for that.
     tally: Arc<Tally>,
@@ -78,7 +79,7 @@ pub enum Start {
     Balances(Arc<[i64]>),
 }
 
-/// An operation in symbols.
+/// An operation in its compact form, with interned values.
 #[derive(Clone, Copy, Debug)]
 pub struct Packed {
     pub call: u64,
@@ -90,7 +91,8 @@ pub struct Packed {
     pub class: Class,
 }
 
-/// All that a model sees of an operation. Operations of one class are interchangeable.
+/// The request and response of an operation, which is all that a model sees. Operations of one class are
+/// interchangeable.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub struct Class {
     pub function: Function,
@@ -98,7 +100,7 @@ pub struct Class {
     pub answer: Answer,
 }
 
-/// An output in symbols.
+/// An output in its compact form, with interned values.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub enum Answer {
     /// No response was ever seen.
@@ -176,8 +178,7 @@ impl History {
         self.operations[number].line as usize
     }
 
-    /// Returns how many lines of its file were left out because they have nothing of an operation: those of a
-    /// log, say.
+    /// Returns how many lines of its file were skipped because they are not operations, such as log messages.
     pub fn lines_left_out(&self) -> usize {
         self.left_out
     }
@@ -379,17 +380,18 @@ pub fn put(function: Function, arguments: [Symbol; 3]) -> Option<Symbol> {
 impl Class {
     /// Returns whether the operation is a write whose response says something about the old value.
     pub fn reveals_old_value(self) -> bool {
+        // A delete may report how many keys it removed. The numbers 0 and 1 are their own symbols.
         self.function == Function::GetAndSet
             || self.function == Function::Delete && matches!(self.answer, Answer::Value(Symbol(0 | 1)))
     }
 
-    /// Returns the value that it puts into its object, unless it did not do what was asked.
+    /// Returns the value that the operation puts into its object, unless its response reports a failure.
     #[inline]
     pub fn put(self) -> Option<Symbol> {
         if self.answer == Answer::Bool(false) { None } else { put(self.function, self.arguments) }
     }
 
-    /// Returns whether it changed nothing: it reads, did not do what was asked, or found nothing to take.
+    /// Returns whether the operation changed nothing: it is a read, it failed, or it found nothing to remove.
     #[inline]
     pub fn only_reads(self) -> bool {
         match self.function {

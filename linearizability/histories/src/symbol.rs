@@ -19,7 +19,8 @@ impl Symbol {
     pub const UNSEEN: Symbol = Symbol(u32::MAX - 1);
     const TABLE: u32 = 1 << 31;
 
-    /// Returns whether symbols compare as their values do.
+    /// Returns whether this is a small number that stands for itself. Such symbols compare as their values
+    /// do.
     #[inline]
     pub fn is_small(self) -> bool {
         self.0 < Self::TABLE

@@ -2,7 +2,8 @@
 //!
 //! An account may be opened later: until then, reads do not have it, and it holds nothing.
 //!
-//! A first pass over the file calls `meet` for each event, and then `settle`. Only then is `number` valid.
+//! A first pass over the file calls `meet` for each event, and then `assign_numbers`. Only then is `number`
+//! valid.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
@@ -44,7 +45,7 @@ impl Accounts {
         self.numbers.is_empty()
     }
 
-    /// Takes the names out of a transfer, or of what a read found.
+    /// Collects the account names in a transfer, or in the result of a read.
     pub(super) fn meet(&mut self, function: Function, value: &Edn) {
         let names: BTreeSet<Name> = match (function, value) {
             (Function::Transfer, Edn::Vector(whole)) if whole.len() == 3 => {

@@ -40,7 +40,8 @@ pub(crate) fn as_numbers(output: &Output) -> Option<Output> {
     }
 }
 
-/// Parses an integer. Libraries write a point after it if some cells of its column are empty.
+/// Parses an integer, which may end with `.0`. Libraries write it that way if some cells of its column are
+/// empty.
 pub(crate) fn number(text: &str) -> Option<i64> {
     let whole = text.strip_suffix(".0").unwrap_or(text);
     whole.parse().ok().filter(|number: &i64| number.to_string() == whole)

@@ -53,7 +53,8 @@ pub(super) fn add_dates(header: &Header, rows: &mut [Record]) -> Result<bool, Hi
     let cells = rows.iter().flat_map(|row| indices().filter_map(|index| row.get(index)));
     let Some(hours) = cells.map(hour).collect::<Option<Vec<u8>>>() else { return Ok(false) };
 
-    // Rows may come in any order, so only a long pause shows at which hour the run began.
+    // Rows may come in any order, so the first hour is one from which all times lie within 12 hours. Times
+    // with an earlier hour belong to the next day.
     let is_first = |first: &u8| hours.iter().all(|hour| (hour + 24 - first) % 24 < 12);
     let Some(first) = (0..24).find(is_first) else {
         let reason = "the times of day span more than 12 hours of the clock, so their order is unclear; log dates, too, or name other \

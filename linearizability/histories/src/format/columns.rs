@@ -31,7 +31,7 @@ pub(super) enum Column {
     Time,
 }
 
-/// The usual names of each column. If a table has several, the first of them here counts.
+/// The usual names of each column. If a table has several of them, the one that is listed first is used.
 const COLUMNS: [(Column, &[&str]); 20] = [
     (
         Column::Client,
@@ -220,7 +220,7 @@ pub(super) struct Meaning {
     pub(super) column: Column,
     /// In nanoseconds.
     pub(super) unit: Option<u64>,
-    /// If several names of a table mean the same column, the greatest counts.
+    /// If several names of a table mean the same column, the one with the greatest rank is used.
     pub(super) rank: u8,
 }
 

@@ -15,7 +15,7 @@ pub(super) struct Csv<'a> {
     pub(super) names: Vec<String>,
     /// Whether one column has clients, and one operations.
     pub(super) is_of_operations: bool,
-    /// This flag says whether blanks align the columns, and so are no part of the cells.
+    /// Whether blanks align the columns, and so are not part of the cells.
     is_padded: bool,
     rows: Reader<'a>,
 }
@@ -176,7 +176,7 @@ fn is_padded(cell: &Cell) -> bool {
     !cell.is_quoted && cell.text.as_deref().is_some_and(|text| text != text.trim())
 }
 
-/// Returns whether a row is no data, but a line under the header, or the count of rows that a database writes
+/// Returns whether a row is not data: a rule under the header, or the count of rows that a database prints
 /// below them.
 fn is_decoration(cells: &[Cell]) -> bool {
     let is_line = |cell: &str| cell.chars().all(|letter| "-=+:".contains(letter));

@@ -44,7 +44,7 @@ fn moment([year, month, day]: [i64; 3], rest: &str) -> Result<Date, &'static str
     let mut seconds = days_before(year, month, day) * DAY + hour * 3_600 + minute * 60 + second;
     seconds -= offset.unwrap_or(0);
     if second == 60 {
-        // Days have no room for a leap second, so it is the last moment of the second before.
+        // Unix time has no leap seconds, so one is mapped to the last nanosecond of the second before.
         if offset.is_some() && seconds % DAY != 0 {
             return Err(NO_SUCH_TIME);
         }

@@ -1,4 +1,4 @@
-//! Resolves the meaning of columns that only the whole table reveals.
+//! Resolves columns whose meaning is ambiguous by name, by looking at their cells in all rows.
 use super::{
     answers::{is_nothing, mixed_types},
     columns::{Column, Header},

@@ -44,8 +44,8 @@ pub(super) fn values_of_operation(line: usize, drain: &Operation) -> Result<Vec<
 }
 
 impl HistoryBuilder {
-    /// Adds the dequeues of a drain. If it took one moment, its client makes them in their order. Otherwise
-    /// their times are unknown, so each gets a client of its own.
+    /// Adds the dequeues of a drain. If its call and return have the same time, they all belong to its
+    /// client, which keeps their order. Otherwise their times are unknown, so each gets a client of its own.
     pub(super) fn push_drain(
         &mut self,
         line: usize,

@@ -100,7 +100,7 @@ pub(crate) struct Reader<'a> {
     is_json: bool,
 }
 
-/// Deeper nesting is a mistake, or an attack on the stack.
+/// The limit on nesting, which keeps malformed or malicious input from overflowing the stack.
 const MAX_DEPTH: usize = 64;
 
 impl<'a> Reader<'a> {

@@ -118,8 +118,8 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     builder.finish()
 }
 
-/// Removes the members that Go writes although they say nothing. Versions of etcd differ in which of them
-/// they have.
+/// Removes the members with zero values, which Go writes for unset fields. Versions of etcd differ in which
+/// of them they have.
 fn drop_zeros(json: &mut Json) {
     match json {
         Json::Array(elements) => {

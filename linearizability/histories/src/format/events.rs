@@ -9,8 +9,8 @@
 //!
 //! Other tools record such events, too, and have a `client` for the process, or an `op` for the function.
 //!
-//! Real time is the order of the lines. Where `:index` says otherwise, that counts; without one, `:time`
-//! does.
+//! Real time is the order of the lines, unless `:index` gives another order. Without an `:index`, `:time`
+//! decides.
 use super::{
     columns::Column,
     edn::{Edn, Reader},
@@ -75,7 +75,7 @@ impl Kind {
     }
 }
 
-/// Reads event after event. None is kept: as forms they are many times as large as in the text.
+/// A streaming reader of events. It keeps none, because parsed forms are many times as large as their text.
 pub(crate) struct Events<'a> {
     syntax: Syntax,
     reader: Reader<'a>,
@@ -208,7 +208,7 @@ impl<'a> Events<'a> {
         let mut positions = Vec::new();
         let mut stamps = Vec::new();
         loop {
-            // Blanks before it do no harm, and in a table there are none.
+            // The saved position may lie before leading blanks, which the reader skips when it returns here.
             let rest = self.reader.rest();
             let before = self.reader.line_number();
             let Some((_, form)) = self.next_form()? else { break };
@@ -549,9 +549,9 @@ pub(crate) fn is_json(text: &str) -> bool {
     start.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"'))
 }
 
-/// Returns whether an index is not greater than the one before it, or, where there is none, a time is less.
-/// It looks at the text alone, so what it finds may be a part of a value: then sorting finds the events in
-/// order.
+/// Returns whether the events may be out of order: an index is not greater than the one before it or, without
+/// indices, a time is less. This scans the text without parsing it, so a match may be part of a value. Such a
+/// false positive only costs a pass of `sort`, which then finds the events in order.
 fn may_run_backwards(text: &str) -> bool {
     let numbers = |name: &'static str| {
         text.match_indices(name).filter_map(move |(index, _)| {

@@ -161,11 +161,12 @@ impl Matters {
 #[derive(Default)]
 pub(crate) struct Unread {
     names: FastMap<String, Matters>,
-    /// Where each key lives, by the name of the field that says so, and the key.
+    /// The first location seen for each key, such as its bucket, indexed by (field name, key).
     homes: FastMap<(String, String), String>,
     /// The key columns, if the caller finds out by itself which other fields are a part of the key.
     declared: Option<KeyColumns>,
-    /// A first look at a file refuses nothing, because the reader that follows knows the key columns.
+    /// Whether to refuse nothing. A preliminary pass over a file sets this, because only the reader that
+    /// follows knows the key columns.
     is_lenient: bool,
 }
 

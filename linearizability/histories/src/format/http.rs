@@ -30,7 +30,7 @@ pub(super) fn are_codes<'a>(cells: impl Iterator<Item = &'a str>) -> bool {
     for number in cells.filter_map(number) {
         match number {
             100..=599 => has_code = true,
-            // Clients write it for a connection that failed.
+            // Clients write 0 for a connection that failed.
             0 => {}
             _ => return false,
         }
@@ -50,7 +50,7 @@ pub(super) fn outcome(code: u64, function: Function) -> Outcome {
     use Function::{Cas, Contains, Delete, DeleteMin, Deq, Get, GetVersioned, Pop, Read};
     match (code, function) {
         (200..=299, _) => Outcome::Answered,
-        // A delete that is sent again finds nothing because its first attempt took effect.
+        // A retried delete may find nothing because its first attempt took effect.
         (404 | 410, Read | Get | GetVersioned | Deq | Pop | DeleteMin | Delete) => {
             Outcome::AnsweredWith(Output::Null)
         }

@@ -1,7 +1,8 @@
 //! Reads Jepsen's histories, the console logs of an etcd register that come with Porcupine, and its logs of a
 //! store, which differ in having a `:key`. [`events`](super::events) parses their syntax.
 //!
-//! The value that comes with the response counts, also of a write: a client may choose it after the call.
+//! The value in the completion overrides that in the call, even for a write: a client may choose it after the
+//! call.
 use std::ops::ControlFlow;
 
 use super::{
@@ -333,8 +334,8 @@ impl Reader {
         self.key_and_value(called).1.value().is_some_and(|argument_value| argument_value != *written)
     }
 
-    /// A client may change its mind about what it writes. But if it ends with the value of another write, it
-    /// may as well have returned the old value.
+    /// Refuses a write that completes with the value that another write was called with. A client may choose
+    /// its value after the call, but such a completion may just as well report the old value.
     fn refuse_old_value(
         &self,
         text: &str,
@@ -518,9 +519,9 @@ impl Reader {
     }
 }
 
-/// Returns the sum that an increment was answered with. Where it is the same as the argument, it may be a
-/// repetition of that. An addition may be answered with another number than it added: with a sum, or of a set
-/// with how many elements are new.
+/// Returns the sum in the response of an increment. If it equals the argument, it may be only an echo of
+/// that. An `add` counts too if its response differs from its argument: that number is the sum of a counter,
+/// or how many elements of a set are new.
 fn sum(function: Function, argument_value: &Edn, answer: &Edn) -> Option<i64> {
     let &Edn::Scalar(Value::Number(sum)) = answer else { return None };
     let adds_up = function.counts()

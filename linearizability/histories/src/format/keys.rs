@@ -77,12 +77,12 @@ struct UnreadColumn {
     cells: Vec<(u32, u64)>,
     has_words: bool,
     has_fractions: bool,
-    /// This flag says whether some cell is neither true nor false.
+    /// Whether some cell is neither true nor false.
     has_non_flags: bool,
 }
 
-/// How well a column would do as a key. A check cannot tell that: a split by `node` looks just like a split
-/// by `path`.
+/// How likely a column is to be a key. A check cannot tell that: a split by `node` looks just like a split by
+/// `path`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Suspicion {
@@ -92,8 +92,8 @@ pub enum Suspicion {
     Label,
 }
 
-/// The last words of the names of labels. An unknown name is suspect, so a gap in this list costs a refusal
-/// and no wrong verdict.
+/// The last words of the names of labels. A column with an unknown name is suspected of being a key, so a gap
+/// in this list can cause a refusal, but not a wrong verdict.
 #[rustfmt::skip]
 const LABELS: [&str; 43] = [
     "node", "host", "hostname", "server", "replica", "peer", "leader", "coordinator", "region", "zone", "datacenter", "dc", "ip",

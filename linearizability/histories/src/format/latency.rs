@@ -3,8 +3,8 @@
 //!
 //! Both numbers are rounded. A start of 100 ms may be 100.9, and a latency of 10 ms may be 10.9, so that the
 //! operation ended at 111.8. If it were taken to have ended at 110, a correct store could be reported as
-//! faulty. So each end is later by one unit of the last digits, but not later than the next call of its
-//! client, which is answered before it goes on.
+//! faulty. So each end is extended by the resolution of both numbers, but not past its client's next call,
+//! since a client waits for its response.
 use super::{
     columns::{Column, Header, Meaning},
     date,
@@ -183,10 +183,10 @@ fn unit_since_1970(calls: &[Call]) -> Option<u64> {
     [SECOND, 1_000_000, 1_000, 1].into_iter().find(is_in_years)
 }
 
-/// Returns whether the starts can have no smaller unit. A clock that counts from when its machine started
-/// reaches the same numbers in a thousandth of the unit, after some weeks. But a client is answered before it
-/// calls again. So if one calls again within a hundred latencies, it would have called long before its
-/// response in the smaller unit.
+/// Returns whether the starts cannot be in a smaller unit than `units[0]`. They may look like Unix times, but
+/// a clock that counts from boot, in a thousandth of that unit, reaches the same numbers after some weeks. A
+/// client waits for its response before it calls again. So if some client calls again within a hundred
+/// latencies, the smaller unit is ruled out: there, that call would come long before the response.
 fn is_certain(units: [u64; 2], calls: &[Call], digits: [u32; 2]) -> bool {
     let [start_unit, latency_unit] = units;
     let [start_resolution, latency_resolution] = [0, 1].map(|of| resolution(units[of], digits[of]));

@@ -1,5 +1,5 @@
-//! A legend holds the user's meanings for the names and values of a file. Errors ask for these meanings by
-//! their flags.
+//! A legend holds the user's declarations of what the names and values in a file mean. An error about an
+//! ambiguous name or value names the flag that declares it.
 use super::{columns::Meaning, truncate::brief};
 use crate::function::{self, Function};
 
@@ -28,21 +28,18 @@ pub struct Legend {
     /// Each pattern, such as `Some(*)`, comes with whether a result of that form stands for the text at its
     /// `*`.
     pub(crate) wrappers: Vec<(String, bool)>,
-    /// This flag says that the caller can try each reading of a doubtful value.
+    /// Whether the caller can try each interpretation of an ambiguous value.
     #[doc(hidden)]
     pub lists_readings: bool,
-    /// This flag says whether `5`, `5.0` and `"5"` are one value. If this is unset, a file that mixes them is
-    /// refused.
+    /// Whether `5`, `5.0` and `"5"` are one value. If this is unset, a file that mixes them is refused.
     pub loose_types: Option<bool>,
-    /// This flag says whether writes and deletes return something that is not to be checked, such as a
-    /// revision.
+    /// Whether writes and deletes return something that is not to be checked, such as a revision.
     pub ignore_write_results: bool,
-    /// This flag says that the result of a delete in a table tells whether the key existed, and is no return
-    /// code.
+    /// Whether the result of a delete in a table says if the key existed, rather than being a return code.
     pub delete_counts: bool,
-    /// This flag says whether each row of a table counts as a client of its own.
+    /// Whether each row of a table counts as a client of its own.
     pub no_clients: bool,
-    /// This flag says whether the times of a table have a comma before their fraction.
+    /// Whether the times of a table have a comma before their fraction.
     pub decimal_comma: bool,
 }
 

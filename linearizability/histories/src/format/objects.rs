@@ -21,8 +21,7 @@ const MAX_ARGUMENTS: usize = 8;
 pub(super) struct Source<'a> {
     text: &'a str,
     legend: &'a Legend,
-    /// This flag says whether some written value is an object. A response that is an object is then a value,
-    /// too.
+    /// Whether some written value is an object. A response that is an object is then a value, too.
     has_documents: OnceCell<bool>,
 }
 
@@ -49,8 +48,8 @@ impl<'a> Source<'a> {
         self.forms().map(|form| form.map(|(line, form)| (line, self.cells("", &form))))
     }
 
-    /// Returns the cells of the first operation, or `None` if the text is no table, as Synod's own format is
-    /// not.
+    /// Returns the cells of the first operation, or `None` if the text is not a table, for example because it
+    /// is in Synod's own format.
     pub(super) fn first_operation(&self) -> Option<Vec<Cell>> {
         let mut widest = Vec::new();
         for (_, form) in self.forms().take(LINES).flatten() {

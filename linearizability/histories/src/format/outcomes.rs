@@ -1,9 +1,9 @@
 //! Counts how the operations of a file ended, by the word that says so, and applies the meanings that the
 //! user gives to words.
 //!
-//! An unfamiliar word counts as an unknown outcome, which never accuses a correct history but may hide a
-//! violation. So the [`Tally`] marks such words, and `synod lin` tries their other meanings before it reports
-//! a pass.
+//! An unfamiliar word counts as an unknown outcome, which never causes a false violation but may hide a real
+//! one. So the [`Tally`] marks such words, and `synod lin` tries their other meanings before it reports a
+//! pass.
 use std::str::FromStr;
 
 pub use super::legend::{argument, flag, matches};
@@ -88,12 +88,13 @@ impl FromStr for Definition {
     }
 }
 
-/// The user's definitions. Of several that match, the first counts.
+/// The user's definitions. If several match, the first is used.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Glossary(pub(crate) Vec<Definition>);
 
 impl Glossary {
-    /// Looks up a word that the user has spelled out. Only that overrides a meaning that the reader knows.
+    /// Looks up a word that the user has defined literally, not by a pattern. Only such a definition
+    /// overrides a built-in meaning.
     pub(super) fn exact(&self, word: &str) -> Option<Meaning> {
         self.0.iter().find(|known| known.word.eq_ignore_ascii_case(word)).map(|known| known.meaning)
     }
@@ -126,7 +127,7 @@ impl Glossary {
 const LOST: &str = "timeout timedout etimedout deadlineexceeded unavailable indeterminate unknown info maybe eof brokenpipe epipe \
     connectionreset econnreset connectionrefused econnrefused connectionlost connectionclosed connectionaborted";
 
-/// The words that network libraries put around those.
+/// The words that network libraries put around those of `LOST` in their error messages.
 const AROUND: &str = "error err errno exception request context client socket service rpc code desc dial read write connect connection tcp \
     io bypeer unexpected etcdserver";
 
@@ -158,7 +159,7 @@ pub(super) fn is_bare_failure(word: &str) -> bool {
 /// What decided the outcome of an operation.
 #[derive(Clone, Copy, Debug)]
 pub enum Evidence<'a> {
-    /// No word did: the operation has a response, or lacks one.
+    /// No status word: the outcome follows from whether the operation has a response.
     Response,
     /// A status word with a known meaning.
     Word(&'a str),
@@ -194,7 +195,7 @@ impl Outcome {
 /// The operations whose ending one word decided.
 #[derive(Clone, Debug)]
 pub struct Count {
-    /// It is empty for [`Evidence::Response`].
+    /// The status word, which is empty for [`Evidence::Response`].
     pub word: String,
     /// How many operations ended with this word.
     pub operations: usize,
@@ -202,7 +203,7 @@ pub struct Count {
     pub first_line: usize,
     /// Whether the word is neither built in nor defined by the user.
     pub is_unfamiliar: bool,
-    /// This flag says whether the word is unfamiliar, and may even mean success.
+    /// Whether the word is unfamiliar, and may even mean success.
     pub may_succeed: bool,
 }
 

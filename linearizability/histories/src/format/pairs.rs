@@ -1,4 +1,4 @@
-//! Joins the rows of a table that logs calls and returns separately, in other words than Jepsen's:
+//! Joins the rows of a table that logs calls and returns separately, with event types other than Jepsen's:
 //!
 //! ```text
 //! ts,client,event,op,key,value,status

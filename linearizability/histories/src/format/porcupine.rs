@@ -7,8 +7,8 @@
 //! {"ClientId":0,"Kind":true,"Value":{},"Id":7}
 //! ```
 //!
-//! Input and output are types of the program that recorded them: see [`members`]. An operation that returns
-//! at the end of time, or never, got no response.
+//! The types of input and output are defined by the program that recorded them: see [`members`]. An operation
+//! without a return time, or with the maximum one, got no response.
 //!
 //! Porcupine is a linearizability checker in Go. The file is read twice, because the meaning of a flag
 //! depends on whether any operation sets it.

@@ -20,7 +20,7 @@ pub(super) struct Recorder {
     clients: Clients,
     /// The open call of each client: when it was called, and its event.
     open: FastMap<u64, (u64, Event)>,
-    /// Whether some response to an increment is certainly a sum. Then all are.
+    /// Whether some response to an increment is certainly a sum. If so, all such responses are read as sums.
     has_sums: bool,
 }
 
@@ -82,7 +82,8 @@ impl Recorder {
                 (key, op, Some(Output::Value(sum.into())))
             }
             End::Drained { key, taken } => {
-                // If nothing else happened during the drain, it may as well have taken one moment.
+                // If no other event happened during the drain, it is treated as instantaneous, which keeps
+                // its dequeues in order.
                 let is_alone = event.at.is_none() && returned == call + 1;
                 let returned =
                     Some(Return { at: if is_alone { call } else { returned }, output: Output::Null });
@@ -211,7 +212,7 @@ impl Clients {
     /// Returns a client for one operation that never got a response. The operation stays open forever, and
     /// its process may continue as another client.
     pub(crate) fn of_unanswered(&mut self, process: &Edn) -> u64 {
-        // The number of a process is taken, even if it does nothing else.
+        // Reserve the process's number, so that no assigned number collides with it.
         self.of(process);
         self.new_client(process)
     }
@@ -229,7 +230,8 @@ impl Clients {
         }
     }
 
-    /// Returns the number that a client has in the end: those without one follow the greatest that there is.
+    /// Returns the final number of a client. Clients that were assigned a number are renumbered to follow the
+    /// greatest number in the file.
     pub(crate) fn number(&self, client: u64) -> u64 {
         match client.checked_sub(Self::FIRST) {
             Some(index) if index < self.names.len() as u64 => self.greatest + 1 + index,

@@ -154,7 +154,7 @@ impl<'a> Row<'a> {
         function.arguments().is_empty() && function != Function::Delete
     }
 
-    /// Refuses a row in which something that may change the verdict would not be read.
+    /// Refuses a row with an unread cell that may change the verdict.
     pub(super) fn check_unread(&self, outcome: &Outcome, unread: &mut Unread) -> Result<(), HistoryError> {
         let function = self.function;
         let is_taken = |column: Column| {
@@ -480,7 +480,8 @@ fn pair(cell: &str) -> Option<[Value; 2]> {
     let parts = bare.trim().split(separator).map(str::trim).filter(|part| !part.is_empty());
     let parts = parts.map(|part| part.trim_matches(['"', '\'']).to_owned()).collect::<Vec<_>>();
 
-    // A text may have blanks and commas.
+    // A plain text may have blanks and commas too, so the cell is a pair only with an arrow, brackets or
+    // numbers.
     let is_pair =
         is_arrow(&separator) || bare != cell || parts.iter().all(|part| part.parse::<i64>().is_ok());
     if !is_pair {

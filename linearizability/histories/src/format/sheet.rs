@@ -65,7 +65,7 @@ impl Sheet {
         }
     }
 
-    /// Adds a row, and returns whether it counts: a line of a log does not, nor does an operation that the
+    /// Adds a row, and returns whether it was kept. Log messages are skipped, and so are operations that the
     /// legend ignores.
     pub(super) fn add(&mut self, line: usize, cells: Vec<Cell>) -> Result<bool, HistoryError> {
         let mut record = Record { line, ..Record::default() };
@@ -144,8 +144,8 @@ impl Sheet {
         }
     }
 
-    /// Returns the text of a cell. Keys and values stay as they are, and other cells lose their blanks and
-    /// their words for null.
+    /// Returns the text of a cell. Keys and values stay as they are. Other cells are trimmed, and a word for
+    /// null makes them empty.
     fn tidy(&self, column: Option<Column>, cell: &Cell) -> Option<String> {
         let text = cell.text.as_deref()?;
         let Some(column) = column else { return Some(text.to_owned()) };
@@ -254,7 +254,8 @@ impl Sheet {
 /// An error lists this many columns at most.
 const MAX_NAMES: usize = 12;
 
-/// Offers a cell for its column, and returns the cell that loses if the row has two for it.
+/// Assigns a cell to its column. If the row has two for that column, the one with the lower rank is returned
+/// as unused, or dropped if it was declared.
 fn choose(
     line: usize,
     chosen: &mut Vec<(Meaning, Cell)>,

@@ -1,6 +1,6 @@
 //! Decides how the operation in a table's row ended, and which cell says so.
 //!
-//! Each cell that speaks of the outcome gives a `Signal`, and the signal of the first `Rank` decides.
+//! Each cell that indicates the outcome gives a `Signal`, and the signal with the most decisive `Rank` wins.
 use super::{
     columns::{Column, letters},
     doubts::{self, is_answered},
@@ -22,9 +22,11 @@ enum Rank {
     TimedOut,
     /// A word says that the key does not exist. Servers also send that with a code such as 500 or `UNKNOWN`.
     Absent,
-    /// A word says that the response was lost, which no definite failure in another cell cancels.
+    /// A word says that the response was lost. This overrides a definite failure in another cell.
     Lost,
+    /// The user has defined the word.
     Defined,
+    /// An HTTP code other than 2xx.
     Code,
     /// The reader does not know the word.
     Unfamiliar,
@@ -41,19 +43,17 @@ type Signal<'r> = (Rank, Outcome, Evidence<'r>);
 pub(super) struct Statuses<'a> {
     /// The columns with HTTP codes.
     pub(super) codes: Vec<Column>,
-    /// This flag says whether some row has a code 2xx. Otherwise the codes may be values of `errno`, where 0
-    /// is a success.
+    /// Whether some row has a code 2xx. Otherwise the codes may be values of `errno`, where 0 is a success.
     has_http_success: bool,
     /// The texts that were written as values.
     written: FastSet<&'a str>,
-    /// This flag says whether each row has a text in the column of errors, so that one of the texts may stand
-    /// for no error.
+    /// Whether each row has a text in the error column, so that one of the texts may stand for no error.
     is_error_always_set: bool,
     /// The functions whose success is spelled out in some row.
     confirmed: FastSet<Function>,
     /// The responses of deletes that read as true or false.
     deleted: FastSet<bool>,
-    /// This flag says whether some other silent function returns 1, which may then be a mere return code.
+    /// Whether some write other than a delete returns 1, which may then be a mere return code.
     writes_return_one: bool,
     glossary: &'a Glossary,
 }
@@ -108,6 +108,8 @@ impl<'a> Statuses<'a> {
         let is_denied = has(&signals, Rank::Bare);
         signals.extend(self.response(row, is_confirmed));
         signals.extend(self.found(row));
+        // Other rows of this function state their success, so a row without a status or a response is in
+        // doubt.
         let lacks_status = self.confirmed.contains(&row.function) && row.response().is_none();
         if signals.is_empty() && lacks_status {
             signals.push(self.word(row.function, "(blank)", true));
@@ -173,8 +175,8 @@ impl<'a> Statuses<'a> {
         })
     }
 
-    /// Interprets a word that the reader does not know as a success. Unless it `may_succeed`, only the user
-    /// can make it one.
+    /// Interprets a word that is not a built-in word for success. Unless `may_succeed` is set, an unknown
+    /// word counts as an error, which only the user's definition can turn into a success.
     fn word<'r>(&self, function: Function, word: &'r str, may_succeed: bool) -> Signal<'r> {
         let signal = |rank, meaning: Meaning| {
             let rank = if meaning == Meaning::Ok { Rank::Success } else { rank };
@@ -211,8 +213,8 @@ impl<'a> Statuses<'a> {
         }
     }
 
-    /// Programs write `false` and `fail` for a timeout, but also for a missing key, a false condition and a
-    /// refusal.
+    /// Returns the signal of a failure without a cause, whose outcome is unknown. Programs write `false` and
+    /// `fail` for a timeout, but also for a missing key, a false condition and a refusal.
     fn bare<'r>(&self, function: Function, word: &'r str) -> Signal<'r> {
         let may_be_definite = yes_or_no(word) == Some(false) || letters(word).starts_with("fail");
         let is_unclear = may_be_definite && self.glossary.by_pattern(word) != Some(Meaning::Unknown);
@@ -236,8 +238,8 @@ impl<'a> Statuses<'a> {
             {
                 is_defined || is_failure(cell) || is_no(cell) || is_not_found(cell)
             } else if function.finds_values() || function == Function::GetVersioned {
-                // A value never decides an outcome by its looks: it can only raise a question, and only in a
-                // row without a status.
+                // A value that looks like a failure may be real data. So it gets no built-in meaning: it is
+                // treated as an unfamiliar word, and only in a row that does not confirm success.
                 let is_data = is_confirmed
                     || self.written.contains(cell)
                     || row.get(Column::Found).and_then(yes_or_no) == Some(true)
@@ -325,8 +327,8 @@ impl<'a> Statuses<'a> {
     }
 }
 
-/// A delete that is sent again finds nothing because its first attempt took effect. So only the user knows
-/// whether the key was absent.
+/// Returns the signal of a delete that found no key. A retried delete also finds nothing if its first attempt
+/// took effect, so only the user knows whether the key was absent.
 fn missed_delete(rank: Rank, word: &str) -> Signal<'_> {
     (rank, Outcome::AnsweredWith(Output::Null), Evidence::Unclear(Function::Delete, word))
 }

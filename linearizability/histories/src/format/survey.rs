@@ -38,8 +38,8 @@ impl Survey {
     /// accounts. `chosen` is the data type that the user named.
     pub(super) fn of(text: &str, chosen: Option<DataType>) -> Result<Survey, HistoryError> {
         let mut survey = Survey::default();
-        // A write of a pair may be one of a value that is a pair; the call of a read, or of anything else
-        // that takes no value, says which it is.
+        // If a write's value is a pair, it may be `[key value]` or a value that is a pair. Only an operation
+        // without arguments, such as a read, settles the shape.
         let mut is_shape_certain = false;
         let mut is_absence_certain = false;
         for_each_event(text, |event| {
@@ -82,12 +82,12 @@ impl Survey {
         Ok(survey)
     }
 
-    /// Returns whether what is read was written as a whole.
+    /// Returns whether the history is of a register, whose reads return a value that was written as a whole.
     pub(super) fn is_register(&self) -> bool {
         matches!(self.first_update, Some(Function::Write | Function::Cas | Function::Put))
     }
 
-    /// Returns whether reads sum up what was added.
+    /// Returns whether the history is of a set, a counter or a bank, whose reads accumulate all updates.
     pub(super) fn is_collection(&self) -> bool {
         let sums_up =
             |function: Function| function.counts() || matches!(function, Function::Add | Function::Transfer);

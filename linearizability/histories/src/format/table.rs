@@ -15,9 +15,9 @@
 //! Columns are known by their usual names or by the [`Legend`], in any order.
 //!
 //! In the row of a read, `value` is what it found, unless there is a column for responses. An empty end means
-//! that no response was ever seen; its client may go on. So does an error: a failed operation may still have
-//! taken effect. A column of HTTP codes says more: see [`http`]. Times are numbers or dates: see
-//! [`times`](super::times). Instead of ends there may be latencies: see [`latency`].
+//! that no response was ever seen, although the client may go on. An error also leaves the outcome unknown: a
+//! failed operation may still have taken effect. A column of HTTP codes says more: see [`http`]. Times are
+//! numbers or dates: see [`times`](super::times). Instead of ends there may be latencies: see [`latency`].
 //!
 //! Other lines may come between the JSON objects, such as those of a log. They are left out and counted if
 //! they have nothing that an operation needs, besides a client. Any other line may be an operation that was

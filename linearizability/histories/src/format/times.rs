@@ -33,14 +33,14 @@ enum Kind {
     DateWithoutOffset,
 }
 
-/// A number whose digits after the point count billionths.
+/// A fixed-point number with nine digits after the point.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Decimal {
     pub(super) whole: u64,
     pub(super) billionths: u64,
 }
 
-/// No clock needs more digits after the point: seconds have nanoseconds then.
+/// Nine digits after the point are enough for any clock: they resolve seconds to nanoseconds.
 const DECIMALS: u32 = 9;
 /// One second, in nanoseconds.
 const SECOND: u64 = 1_000_000_000;

@@ -1,5 +1,5 @@
-//! Rewrites events in the user's terms as events in Jepsen's, on the same lines. The readers of operations
-//! and of transactions then need no legend.
+//! Rewrites events that use the user's names and words as Jepsen events, on the same lines. The readers of
+//! operations and of transactions then need no legend.
 use super::{
     columns::Column,
     edn::Edn,

@@ -1,5 +1,5 @@
-//! Applies what the user says about values, asks where that is needed, and remembers the values of failed
-//! writes.
+//! Applies the user's declarations about values, fails with a question where a value is ambiguous, and
+//! records the values of failed writes.
 //!
 //! Values compare as they were written. If a read finds `"5"` where 5 was written, or an `N/A` that no client
 //! wrote, either the store or the log has changed the value, and only the user knows which.
@@ -61,8 +61,8 @@ impl HistoryBuilder {
         }
     }
 
-    /// Drops an initial value that stands for no value. A word such as `nil` does, unless the user calls it
-    /// literal, or operations find that text and never a null.
+    /// Drops an initial value that stands for no value. A word such as `nil` stands for no value, unless the
+    /// user declares it literal, or operations find that text and never a null.
     pub(super) fn interpret_initial(&mut self) {
         let History { operations, interner, initial, .. } = &mut self.history;
         if !self.is_from_file {
@@ -245,8 +245,8 @@ impl HistoryBuilder {
         Err(HistoryError::NoOperation { line, reason })
     }
 
-    /// Gives a missing key a value of its own where the model's null does not serve: if a swap expects it, or
-    /// reads find Go's empty string.
+    /// Represents a missing key by a placeholder value where the model's null cannot: if a compare-and-set
+    /// expects a missing key, or reads find Go's empty string.
     fn name_absence(&mut self) -> Result<(), HistoryError> {
         let extends = self.has_function(|function| function.counts() || function == Function::Append);
         let History { operations, interner, initial, data_type, .. } = &mut self.history;

@@ -10,7 +10,8 @@ use crate::{
 
 /// The number of reads that are used to infer the initial balances.
 const MAX_READS: usize = 200;
-/// A read says too little if more than this many transfers may or may not precede it.
+/// A read is not used for the inference if more than this many transfers may or may not precede it, since
+/// each doubles the possible balances.
 const MAX_OPEN: usize = 10;
 
 /// A transfer that may have taken effect.
@@ -84,9 +85,9 @@ impl HistoryBuilder {
         Ok(())
     }
 
-    /// Finds the initial balances of a bank that may start with anything. The first reads show them, but for
-    /// the transfers that were under way meanwhile, or whose outcome is unknown: any of those may have taken
-    /// effect before the read.
+    /// Infers the initial balances of a bank whose start is unknown. The first reads show them, except for
+    /// the transfers that were concurrent or whose outcome is unknown: any of those may have taken effect
+    /// before the read.
     pub(super) fn find_balances(&mut self) {
         let packed = &self.history.operations;
         // Each of several banks has its own initial balances.

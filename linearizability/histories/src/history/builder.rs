@@ -34,7 +34,7 @@ pub struct HistoryBuilder {
     /// The data types that support all operations so far.
     #[doc(hidden)]
     pub types: DataTypes,
-    /// The same if numbers that are written as texts are numbers.
+    /// Like `types`, but with numbers that are written as texts read as numbers.
     types_of_numbers: DataTypes,
     /// Whether the responses come from a user's file, and may need interpreting.
     pub(super) is_from_file: bool,
@@ -230,7 +230,7 @@ impl HistoryBuilder {
         }
     }
 
-    /// Counts an operation of the file. A reader counts all of them, or none.
+    /// Adds an operation of the file to the tally. A reader must do this for all operations, or for none.
     pub(crate) fn count(&mut self, line: usize, ending: Ending, evidence: Evidence<'_>) {
         Arc::make_mut(&mut self.history.tally).add(line, ending, evidence);
     }
@@ -347,7 +347,8 @@ impl HistoryBuilder {
         Err(HistoryError::MixedTypes { line, operation: operation(), other: self.history.line(other) })
     }
 
-    /// Returns the narrowest type, where the choice makes no difference.
+    /// Infers the data type: the narrowest that supports all operations. Fails if the choice could change the
+    /// verdict.
     fn guess(&self) -> Result<DataType, HistoryError> {
         use DataType::*;
         let candidates = self.types.iter().collect::<Vec<_>>();

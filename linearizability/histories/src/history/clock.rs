@@ -3,7 +3,8 @@ use super::Packed;
 use crate::{History, Verdict};
 
 const REMEDY: &str = "log microseconds or nanoseconds, not whole seconds or milliseconds";
-/// Smaller histories are written by hand, where equal times are meant.
+/// A history with fewer such operations gets no warning: it is probably written by hand, with equal times on
+/// purpose.
 const FEW: usize = 20;
 
 impl History {
@@ -43,8 +44,8 @@ impl History {
     }
 
     /// Returns how many operations begin at a time at which another client's operation on the same object
-    /// ends. Their order is unknown. Operations that merely begin together are concurrent anyway. If they
-    /// must be `instant`, only those count that end then, too.
+    /// ends. Their order is unknown. Operations that merely begin together are concurrent anyway. With
+    /// `instant`, only operations that begin and end at the same time count.
     fn sharing_times(&self, instant: bool) -> usize {
         let answered = self.operations.iter().filter(|operation| !operation.is_open());
         let mut ends = answered.map(|end| (end.key, end.returned, end.client)).collect::<Vec<_>>();
@@ -54,7 +55,7 @@ impl History {
             let Packed { key, call, returned, client, .. } = **operation;
             let first = ends.partition_point(|&(other, at, _)| (other, at) < (key, call));
             let after = ends.partition_point(|&(other, at, _)| (other, at) <= (key, call));
-            // They are sorted by client, so that another one is the first or the last.
+            // The ends are sorted by client, so if any belongs to another client, the first or the last does.
             let same_time = &ends[first..after];
             let mut outer = same_time.first().into_iter().chain(same_time.last());
             (!instant || returned == call) && outer.any(|(.., other)| *other != client)

@@ -9,8 +9,8 @@ impl HistoryBuilder {
     /// addition's count of new elements to whether its own was new.
     ///
     /// A file may list an element once for each time that it was added, as the rows of a table do. A further
-    /// copy shows that an addition was applied twice. It becomes an element that nobody added, so that every
-    /// search rejects the read.
+    /// copy shows that an addition was applied twice. That copy is replaced by an element that no operation
+    /// added, so that every search rejects the read.
     pub(super) fn read_sets(&mut self) {
         let mut additions = FastMap::<(Symbol, Symbol), usize>::default();
         if self.is_from_file {

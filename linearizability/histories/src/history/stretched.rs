@@ -1,5 +1,5 @@
-//! A clock on which some moments of a history have a length, so that what a client did within one of them
-//! keeps its order.
+//! A clock that stretches some moments of a history into several ticks, so that a client's operations within
+//! one moment keep their order.
 //!
 //! Equal timestamps count as concurrent. If a client gets a response and calls again at time 5, that moment
 //! is stretched into two ticks, and all later times move up by one.

@@ -99,7 +99,8 @@ impl HistoryBuilder {
         if let Some((write, text)) = self.unexplained_response(&written) {
             return refuse(write, &text);
         }
-        // Some write must have been the first, and echoes alone prove nothing.
+        // If the responses are old values, some write must have found the initial value, and some response
+        // must differ from the value that its write wrote.
         let is_plausible =
             self.write_responses().any(|(.., text)| text.is_none_or(|text| self.is_start(&text)))
                 && self.reported_responses().any(|(write, response, _)| !is_echo(write, response));

@@ -160,7 +160,8 @@ fn access(form: &Edn, kind: Kind) -> Option<Access> {
     }
 }
 
-/// A keyword counts as its name: it is one in most histories, and stores get it as a text.
+/// Converts a key. A keyword counts as its name: most histories write keys as keywords, and stores receive
+/// them as texts.
 fn key(form: &Edn) -> Option<Value> {
     match form {
         Edn::Keyword(name) => Some(name.as_str().into()),

@@ -158,7 +158,7 @@ pub enum TransactionError {
     Named {
         /// The client's name in the file.
         name: String,
-        /// The error itself. The file does not have the number in its `client`.
+        /// The underlying error. Its `client` is a placeholder that does not occur in the file.
         error: Box<TransactionError>,
     },
 }

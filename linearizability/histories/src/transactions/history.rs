@@ -1,4 +1,4 @@
-//! A valid history of transactions: whatever the analysis relies on was checked here.
+//! A history of transactions, validated for everything that the analysis relies on.
 use super::{Held, Name, Operation, Status, Transaction, TransactionError, access::Store, edn, jsonl};
 use crate::{
     Value,

@@ -1,5 +1,5 @@
-//! The members of an input and an output. They are what the recording program's model looked at, so each is
-//! checked or refused.
+//! Interprets the members of an operation's input and output. The recording program's model may have depended
+//! on any of them, so each is either checked or refused.
 //!
 //! Go writes every member of a struct, so one that is zero, empty or false says nothing by itself. It may
 //! also leave such a member out.
@@ -30,7 +30,7 @@ const STATUS: &[&str] = &["Status", "status", "Outcome", "outcome"];
 const OK: &[&str] = &["Ok", "ok", "OK", "Success", "success", "Swapped", "swapped"];
 const FOUND: &[&str] = &["Found", "found", "Exists", "exists"];
 const LAB_ERRORS: [&str; 3] = ["ErrVersion", "ErrNoKey", "ErrMaybe"];
-/// Members that say who asked, and where.
+/// Members that only identify the request or the server, and can be ignored.
 const LABELS: [&str; 10] =
     ["id", "opid", "requestid", "reqid", "seq", "seqnum", "node", "nodeid", "server", "serverid"];
 
@@ -39,14 +39,16 @@ const LABELS: [&str; 10] =
 pub(super) struct Conventions {
     has_versions: bool,
     has_errors: bool,
-    /// This flag says whether some output has no error. Otherwise one of the texts may stand for no error.
+    /// Whether some output has no error. Otherwise one of the error texts may stand for no error.
     has_clean_output: bool,
-    /// The flags that are true for some operation of this function, so that false says something, too.
+    /// The flags that are true for some operation of a function. Only for these is false meaningful, and not
+    /// just Go's zero value.
     flags: FastSet<(Function, &'static str)>,
 }
 
 impl Conventions {
-    /// Returns whether there may be anything to learn from this text.
+    /// Returns whether the text may have a set flag, a version or an error. If not, the pass that calls
+    /// `learn` is skipped.
     pub(super) fn may_be_in(text: &str) -> bool {
         ["true", "ersion\"", "\"Err", "\"err"].iter().any(|word| text.contains(word))
     }
@@ -274,7 +276,7 @@ impl<'a> Members<'a> {
         }
 
         if function.arguments().is_empty() && function != Function::Delete {
-            // Generators make up a value for every operation.
+            // Workload generators fill in a value even for operations that take none, so it is ignored.
             self.mark(member(input, "value"));
         }
         let key = self.mark(member(input, "key")).and_then(Edn::value);
