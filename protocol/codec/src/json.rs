@@ -1,10 +1,10 @@
 //! Reads JSON text, and notices a field or a variant that the type would drop.
 //!
 //! Serde ignores unknown fields, and inside a tagged, untagged or flattened type it does not even tell the
-//! deserializer. So the value is written again, and a field that is then missing is a suspect. It may also be
-//! an alias, or a default that is left out. The type knows the field if nonsense in its place makes a
-//! difference. Likewise a text that comes back changed may be a variant that `#[serde(other)]` has swallowed,
-//! or only an alias or another spelling.
+//! deserializer. So the decoded value is encoded again, and each field that is then missing is a suspect. A
+//! suspect may also be an alias, or a default that is not written. To find out, its value is replaced by
+//! nonsense: if that changes the result, the type knows the field. Likewise, a string that comes back changed
+//! may be an unknown variant that `#[serde(other)]` has swallowed, or only an alias or another spelling.
 use alloc::{
     collections::BTreeMap,
     format,
@@ -50,8 +50,8 @@ pub(crate) fn unknown_field(name: &str) -> String {
     format!("unknown field `{name}`")
 }
 
-/// Describes the first unknown field or variant. `again` is what `rewrite` makes of `text`, by decoding and
-/// encoding it.
+/// Describes the first unknown field or variant. `rewrite` decodes and re-encodes a text, and `again` is its
+/// result for `text`.
 fn find_unknown(text: &[u8], again: &[u8], rewrite: &dyn Fn(&[u8]) -> Option<Vec<u8>>) -> Option<String> {
     if text == again {
         return None;
@@ -73,7 +73,8 @@ fn find_unknown(text: &[u8], again: &[u8], rewrite: &dyn Fn(&[u8]) -> Option<Vec
         let is_ignored = means_the_same(&pointer, json!([{ "": [[]] }]));
         match suspect {
             Suspect::Field(name) if is_ignored => return Some(unknown_field(name)),
-            // A swallowed variant is read, but any other unknown name has the same result.
+            // With `#[serde(other)]`, the type does read this place, but any other unknown name gives the
+            // same value.
             Suspect::Variant(name) if !is_ignored && means_the_same(&pointer, json!("\0")) => {
                 return Some(format!("unknown variant `{name}`"));
             }
@@ -89,8 +90,8 @@ enum Suspect<'a> {
     Field(&'a str),
 }
 
-/// Collects what `again` lacks: each name once, with a JSON pointer to it. A `null` says the same as no
-/// field.
+/// Collects the fields that `again` lacks and the strings that it has changed: each name once, with a JSON
+/// pointer to it. A `null` counts as an absent field.
 fn find_suspects<'a>(
     stored: &'a Value,
     again: &Value,
@@ -158,7 +159,8 @@ fn sorted_text(value: &Value) -> String {
     format!("[{}]", parts.join(","))
 }
 
-/// Each kind has its own limit, so that many changed texts hide no field.
+/// Adds a suspect. Fields and variants have separate limits, so that many changed strings cannot crowd out a
+/// field.
 fn add<'a>(suspects: &mut BTreeMap<Suspect<'a>, String>, suspect: Suspect<'a>, pointer: &str) {
     let of_its_kind = suspects.keys().filter(|other| discriminant(*other) == discriminant(&suspect));
     if of_its_kind.count() < MAX_SUSPECTS {

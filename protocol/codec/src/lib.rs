@@ -48,7 +48,7 @@ const VARIANT: u8 = 0x0c;
 const OPEN_LIST: u8 = 0x0d;
 const OPEN_MAP: u8 = 0x0e;
 const END: u8 = 0x0f;
-/// Numbers below `0x100 - SMALL` are one byte.
+/// A number below `0x100 - SMALL` is encoded as the single tag byte `SMALL + number`.
 const SMALL: u8 = 0x40;
 
 // The first byte of a record names its form.
@@ -76,10 +76,11 @@ pub fn write_compact(bytes: &mut Vec<u8>, record: &impl Serialize) {
     }
 }
 
-/// Writes a record for a simulated disk, and returns why it cannot be carried, if so.
+/// Writes a record for a simulated disk. Fails with the reason if no form round-trips.
 ///
-/// A run never changes its types, so the compact form serves wherever it reads back equal. This carries what
-/// [`write_exactly`] does, and does not compile the deserializer of `serde_json` for each algorithm.
+/// Types never change within a run, so the compact form is used wherever it decodes to an equal value. This
+/// function accepts the same values as [`write_exactly`], but does not compile the deserializer of
+/// `serde_json` for each algorithm.
 #[doc(hidden)]
 pub fn write_simulated<T: Exact>(bytes: &mut Vec<u8>, record: &T) -> Result<(), String> {
     let forms = [Some(Form::Compact), Some(Form::Open)].into_iter().chain(named::FORMS);

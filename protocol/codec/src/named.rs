@@ -1,8 +1,8 @@
-//! Carries a user's values unchanged, from one version of a program to the next.
+//! Encodes a user's values so that they survive unchanged from one version of a program to the next.
 //!
-//! Serde's attributes and hand-written implementations can make any format lose data, and only reading a
-//! value back shows whether one does. So each value is written in the first form that gives it back. JSON
-//! comes first, because users test their types with it.
+//! Serde's attributes and hand-written implementations can make any format lose data, and only decoding a
+//! value shows whether one does. So each value is written in the first form that round-trips, that is,
+//! decodes to an equal value. JSON comes first, because users test their types with it.
 use alloc::{
     format,
     string::{String, ToString},
@@ -13,7 +13,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{Form, JSON, NAMED, is_compact, json, read, read_binary, write_as};
 
-/// A value that can be compared with what its encoding gives back.
+/// A value that can be checked for a round trip through an encoding.
 pub trait Exact: Serialize + DeserializeOwned + PartialEq {}
 impl<T: Serialize + DeserializeOwned + PartialEq> Exact for T {}
 
@@ -31,16 +31,16 @@ const DIFFERS: &str = "it decodes to a different value; look for serde attribute
 /// Writes the value with its names, at the end of `bytes`.
 ///
 /// # Errors
-/// No form gives an equal value back. Nothing is written.
+/// No form decodes to an equal value. Nothing is written.
 pub fn write_exactly<T: Exact>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
     write_first(bytes, value, FORMS.into_iter(), read_back, &|read| read == value)
 }
 
-/// Checks that a client's command survives JSON. Commands share records and messages, which have one form, so
-/// all must fit the same.
+/// Checks that a client's command survives JSON. Several commands may share a record or a message, which is
+/// written in a single form, so all commands must round-trip in the same one.
 ///
 /// # Errors
-/// Says why it does not.
+/// Returns the reason why the command does not round-trip.
 pub fn check_json<T: Exact>(value: &T) -> Result<(), String> {
     let text = serde_json::to_vec(value).map_err(|error| error.to_string());
     let why = match text.and_then(|text| json::read::<T>(&text)) {
@@ -106,8 +106,8 @@ pub fn read_strictly<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T,
     ignored.difference(&own).next().map_or(Ok(value), |field| Err(json::unknown_field(field)))
 }
 
-/// Reads back what was just written, as its later readers will. JSON that a type has written has no field
-/// that it does not know.
+/// Decodes a record that was just written, as its later readers will. JSON skips the strict check, because a
+/// type's own JSON has no field that the type does not know.
 fn read_back<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     if bytes.first() == Some(&JSON) { read(bytes) } else { read_strictly(bytes) }
 }
@@ -115,12 +115,12 @@ fn read_back<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, String>
 /// Works like [`write_exactly`], and returns JSON text.
 ///
 /// # Errors
-/// No form gives an equal value back.
+/// No form decodes to an equal value.
 pub fn to_text<T: Exact>(value: &T) -> Result<String, String> {
     to_text_if(value, &|read| read == value)
 }
 
-/// Works like [`to_text`], for a value that is carried if `is_same` accepts what comes back.
+/// Works like [`to_text`], but `is_same` decides whether the decoded value matches the original.
 ///
 /// # Errors
 /// No encoding of the value decodes to one that `is_same` accepts.

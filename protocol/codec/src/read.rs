@@ -41,8 +41,8 @@ pub(super) fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
 
 /// The nesting limit. Deeper data is corrupt, and would overflow the stack.
 const MAX_DEPTH: u32 = 128;
-/// A named form has room for the deepest value that `serde_json` reads, with its options and newtypes, inside
-/// a record.
+/// The nesting limit of the named forms. It has room for the deepest value that `serde_json` reads, with its
+/// options and newtypes, inside a record.
 const MAX_NAMED_DEPTH: u32 = 512;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -175,6 +175,8 @@ impl<'de> Reader<'de> {
                 u64::try_from(number).map_or(Number::Wide(number), Number::Positive)
             }
             NEGATIVE => {
+                // A negative number is stored as its bitwise complement, so that -1 is 0, and small
+                // magnitudes stay short.
                 let number = !self.leb()? as i128;
                 i64::try_from(number).map_or(Number::WideNegative(number), Number::Negative)
             }
@@ -183,6 +185,7 @@ impl<'de> Reader<'de> {
                 self.bytes = rest;
                 Number::Float(f64::from_bits(u64::from_le_bytes(*bytes)))
             }
+            // JSON writes the numeric keys of a map as strings.
             TEXT if self.is_key => {
                 let text = self.text()?;
                 match (text.parse(), text.parse()) {
@@ -225,7 +228,8 @@ impl<'de> Reader<'de> {
             OPEN_LIST | OPEN_MAP => None,
             _ => {
                 let count = self.length()?;
-                // Each element takes a byte at least.
+                // Each element takes at least a byte, so a larger count is corrupt. Visitors allocate by this
+                // count.
                 if count > self.bytes.len() {
                     return cut_short();
                 }
@@ -370,6 +374,8 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
                 Ok(value)
             }
             tag if self.source == Source::Compact => unexpected(tag),
+            // Outside the compact form, a plain value counts as `Some`, so that a field may become optional.
+            // Put its tag back, and read it again.
             _ => {
                 self.bytes = before;
                 visitor.visit_some(self)
@@ -466,6 +472,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
     }
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
+        // Record the field for `read_strictly`, unless it is `None`, which loses nothing when it is ignored.
         if self.bytes.first() != Some(&NONE) {
             self.ignored.extend(self.latest);
         }

@@ -180,7 +180,7 @@ fn digits(number: u64) -> usize {
     guess + usize::from(number >= POWERS_OF_TEN[guess])
 }
 
-/// The first one is 0, because that has a digit too.
+/// The entry for 10^0 is 0 instead of 1, so that the number 0 also counts as one digit.
 static POWERS_OF_TEN: [u64; 20] = {
     let mut powers = [0; 20];
     let mut power = 1;
@@ -267,6 +267,7 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
         }
         match self.form {
             Form::JsonLength => self.json_length += "-".len() + digits(value.unsigned_abs()),
+            // The bitwise complement maps -1 to 0, so that small magnitudes stay short.
             _ => self.tagged(NEGATIVE, !value as u64),
         }
         Ok(())
@@ -309,7 +310,8 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
     }
     fn serialize_f32(self, value: f32) -> Written {
         match self.form {
-            // Its shortest form has fewer digits than that of the same number in 64 bits.
+            // An `f32` prints with fewer digits than the same number as an `f64`, so it must not be widened
+            // first.
             Form::JsonLength => self.plain(&serde_json::to_string(&value).unwrap_or_default(), &[]),
             _ => self.serialize_f64(value.into()),
         }
@@ -464,6 +466,8 @@ macro_rules! structs {
             }
             fn skip_field(&mut self, name: &'static str) -> Written {
                 match self.form {
+                    // Skipping a field would shift the positions of the later ones. `write_compact` then
+                    // falls back to the open form.
                     Form::Compact => Err(CodecError::new(format!("the field {name} is left out"))),
                     _ => Ok(()),
                 }
