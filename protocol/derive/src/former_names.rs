@@ -65,6 +65,7 @@ fn trait_of(header: &[TokenTree]) -> Code {
     let is_word = |token: &TokenTree, text: &str| matches!(token, TokenTree::Ident(word) if word == text);
     let mut tokens = header.iter().skip_while(|token| !is_word(token, "impl")).skip(1).peekable();
 
+    // Skip the generic parameters that follow `impl`.
     let mut depth = 0;
     while let Some(token) = tokens.next_if(|token| depth > 0 || is_punctuation(token, '<')) {
         if is_punctuation(token, '<') {

@@ -29,10 +29,12 @@ pub fn data(more: TokenStream, item: TokenStream) -> TokenStream {
     })
 }
 
-/// Repeats what the derives require of hash tables and floats, with advice. A name proves nothing by itself,
-/// as `NotNan<f64>` shows.
+/// Generates a compile-time check, with advice, for each field whose type mentions a hash table or a float.
+/// The check tests the traits that the derives need, because the name alone proves nothing: `NotNan<f64>` is
+/// fine.
 fn field_checks(input: &DeriveInput) -> Code {
-    // The checks stand outside the item, where its parameters and conditions do not apply.
+    // The checks are emitted outside the item, where its generic parameters, `Self` and `cfg` attributes do
+    // not apply, so such an item gets none.
     if !input.generics.params.is_empty() || mentions(&quote!(#input), &["Self", "cfg"]) {
         return Code::new();
     }
