@@ -428,7 +428,8 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.clock_was_read
     }
 
-    /// Returns the events of all steps so far, with their nodes.
+    /// Returns the events, with their nodes, of the steps since the first boots that no dialogue has printed
+    /// yet.
     pub fn events(&self) -> Vec<(u32, N::Event)> {
         let mut events = Vec::new();
         for step in &self.told {

@@ -59,6 +59,7 @@ impl Chooser {
         // A dictated choice advances the generator too, so that later draws do not depend on what was
         // dictated.
         self.seed = self.seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        // The high half of the product is a number in `0..among`.
         let drawn = ((u128::from(mix64(self.seed)) * u128::from(among)) >> 64) as u32;
 
         let lists = self.lists.get_or_insert_default();

@@ -223,8 +223,8 @@ pub struct Report {
     /// The voters and the learners that an unfinished change of members leads to.
     #[doc(hidden)]
     pub pending: Option<(Vec<NodeId>, Vec<NodeId>)>,
-    /// The disks that the cluster has admitted for good, where they are not a node's first. A process that
-    /// one supersedes has to stop.
+    /// The disks that the cluster has permanently admitted, except for each node's first disk. A process
+    /// whose disk is superseded by one of these must stop.
     #[doc(hidden)]
     pub admitted_disks: Vec<(NodeId, DiskId)>,
     /// These are the latest disks in the node's log, including those whose admissions are not committed yet.

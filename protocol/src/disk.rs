@@ -6,8 +6,8 @@ use core::{
 
 use serde::{Deserialize, Serialize};
 
-/// Identifies one of a node's disks. A machine that was given up for lost may boot again, so two processes
-/// can have one [`NodeId`](crate::NodeId). They differ in this.
+/// Identifies one of a node's disks. A machine that was presumed lost may boot again, so two processes can
+/// have one [`NodeId`](crate::NodeId). Their disk ids tell them apart.
 ///
 /// ```
 /// use synod_protocol::DiskId;

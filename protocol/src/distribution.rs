@@ -1,8 +1,8 @@
 //! Random times that are not uniform: exponential ones, and heavy-tailed ones.
 //!
 //! A time is a function of one [`Choice`] among [`Choice::QUANTILES`], so every harness records and replays
-//! it like any other choice. The functions use only the four basic operations, on which all machines agree to
-//! the last bit. Their libraries' logarithms do not.
+//! it like any other choice. The functions use only the four basic floating-point operations, on which all
+//! machines agree to the last bit. The logarithms of their maths libraries may differ.
 use core::{f64::consts::LN_2, ops::Range, time::Duration};
 
 use crate::{Choice, Effects, Node};
@@ -53,6 +53,8 @@ fn scaled(time: Duration, factor: f64) -> Duration {
 /// Returns the exponential distribution with mean 1, in the middle of this quantile. It grows with the
 /// quantile.
 fn at_quantile(quantile: u32) -> f64 {
+    // The middle of quantile q has the share (2 (Q - q) - 1) / 2Q of the distribution above it, where Q is
+    // `QUANTILES`. `exponential` takes that share scaled by 2^64.
     let halves_above = u128::from(2 * (Choice::QUANTILES - quantile) - 1);
     exponential(((halves_above << 63) / u128::from(Choice::QUANTILES)) as u64)
 }
@@ -60,13 +62,14 @@ fn at_quantile(quantile: u32) -> f64 {
 /// Turns 64 random bits into an exponentially distributed number with mean 1: `-ln u` for u = `bits` / 2^64.
 pub fn exponential(bits: u64) -> f64 {
     // u = m · 2^-e with m in 1..2.
+    // The lowest bit is set so that u is never 0, whose logarithm is infinite.
     let bits = bits | 1;
     let e = bits.leading_zeros() + 1;
     let m = (bits << (e - 1)) as f64 / (1u64 << 63) as f64;
     f64::from(e) * LN_2 - logarithm(m)
 }
 
-/// Returns the logarithm of a number from 1 to 2: ln m = 2 artanh((m - 1) / (m + 1)), whose series ends
+/// Returns the logarithm of a number from 1 to 2: ln m = 2 artanh((m - 1) / (m + 1)), whose series converges
 /// quickly.
 #[doc(hidden)]
 pub const fn logarithm(m: f64) -> f64 {
@@ -80,7 +83,7 @@ pub const fn logarithm(m: f64) -> f64 {
     2.0 * z * series
 }
 
-/// Returns e^x for x from 0 to 700: 2^k · e^r with r below ln 2, whose series ends quickly.
+/// Returns e^x for x from 0 to 700: 2^k · e^r with r below ln 2, whose series converges quickly.
 fn power_of_e(x: f64) -> f64 {
     let k = (x / LN_2) as u64;
     let r = x - k as f64 * LN_2;
@@ -88,5 +91,6 @@ fn power_of_e(x: f64) -> f64 {
     for n in (1..16u32).rev() {
         series = 1.0 + series * r / f64::from(n);
     }
+    // The factor is 2^k, built from its exponent field, which has a bias of 1023.
     series * f64::from_bits((1023 + k) << 52)
 }

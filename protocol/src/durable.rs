@@ -30,8 +30,8 @@ pub trait Durable: Data + Default {
     /// Applies one record of the write-ahead log to the state.
     fn apply(&mut self, record: &Self::Record);
 
-    /// Does what [`apply`](Durable::apply) does, and returns what the record has replaced if that may take
-    /// long to free.
+    /// Works like [`apply`](Durable::apply), and returns the data that the record has replaced if freeing it
+    /// may take long.
     fn apply_without_freeing(&mut self, record: &Self::Record) -> Option<Garbage> {
         self.apply(record);
         None

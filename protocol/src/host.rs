@@ -38,15 +38,15 @@ pub trait Host: Debug + Send + Sync + RefUnwindSafe {
     fn poll_job(&self) -> Option<Poll<AnyValue>>;
 }
 
-/// A replica reports its position in the log and its leader with this.
+/// A replica's position in the log and its leader, as it reports them to its host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Progress {
     /// This is false for a node that never has a state, such as the master of a chain.
     pub holds_state: bool,
     /// The state machine has the commands up to here. This is `None` without a whole state.
     pub position: Option<u64>,
-    /// The leader and its term, which no other leader has. A node names itself only when it has applied what
-    /// earlier leaders committed.
+    /// The leader and its term, which no other leader has. A node names itself only once it has applied all
+    /// entries that earlier leaders committed.
     pub leader: Option<(NodeId, u64)>,
     /// An idle session keeps its output at least this long.
     pub output_lifetime: Option<Duration>,

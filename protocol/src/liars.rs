@@ -196,7 +196,7 @@ impl Liars {
     /// Checks that the rules can be executed.
     ///
     /// # Errors
-    /// The plan has rules and no mutator, so its liars would tell the truth.
+    /// The plan has mutations but no mutator, so its Byzantine nodes would behave correctly.
     pub fn check_mutator(&self) -> Result<(), String> {
         if self.mutator.0.is_none() && self.mutations.iter().any(|rule| rule.change != Change::Silence) {
             return Err("the plan has mutations, and no mutator carries them out".into());

@@ -1,9 +1,9 @@
 //! Reliable FIFO channels over links that lose, duplicate and reorder.
 //!
 //! A [`Link`] is one node's end of its channels to and from all others. The sender numbers each message,
-//! persists it, and retransmits it until it is acknowledged. The receiver keeps what arrives in memory. It
-//! writes a record and acknowledges only when a message is [taken](Link::take), so a crash loses nothing that
-//! the sender has forgotten.
+//! persists it, and retransmits it until it is acknowledged. The receiver keeps arriving messages in memory.
+//! It writes a record and acknowledges a message only when that is [taken](Link::take), so its crash cannot
+//! lose a message that the sender has already discarded.
 //!
 //! | guarantee | reason |
 //! |---|---|
@@ -39,8 +39,8 @@ use crate::{Caller, Data, Durable, Effect, Effects, Event, Message, Node, NodeId
 pub struct Link<M> {
     config: Config,
     ends: Stable<Ends<M>>,
-    /// Messages that have arrived and were not taken, by sender and number. A crash loses them, and they come
-    /// again.
+    /// Messages that have arrived and were not taken, by sender and number. A crash loses them, and the
+    /// sender retransmits them.
     arrived: BTreeMap<(NodeId, u64), M>,
 }
 
@@ -50,8 +50,8 @@ pub struct Config {
     /// How many messages may be in flight to one node, counted from the first one that it has not
     /// acknowledged.
     pub window: u32,
-    /// A sender that has waited between this time and twice this time for its oldest message sends the window
-    /// again.
+    /// The retransmission timeout. If the oldest message stays unacknowledged for one to two times this long,
+    /// the sender retransmits the whole window.
     pub resend_after: Duration,
 }
 
@@ -137,7 +137,8 @@ struct Outgoing<M> {
     unacknowledged: BTreeMap<u64, M>,
 }
 
-/// The numbers that were taken: all up to one, and fewer than a window beyond it.
+/// The sequence numbers that were taken: all up to `up_to`, and those in `beyond`, which were taken out of
+/// order and lie within one window of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Taken {
     up_to: u64,
@@ -154,7 +155,7 @@ pub enum LinkEvent {
         /// The sequence number of the message that arrived early.
         number: u64,
     },
-    /// The link has sent some messages again.
+    /// The link has retransmitted some messages.
     Resent {
         /// The receiver.
         to: NodeId,
@@ -237,11 +238,14 @@ impl<M: Message> Link<M> {
 
     fn on_data(&mut self, from: NodeId, number: u64, body: &M, out: &mut Effects<Self>) {
         let up_to = self.taken_up_to(from);
+        // The sender's window begins at its oldest unacknowledged message, which is at most `up_to + 1`. So a
+        // correct sender never sends a number beyond this bound.
         if number == 0 || number > up_to + u64::from(self.config.window) {
             return out.note(LinkEvent::OutsideWindow { from, number });
         }
         if self.has_taken(from, number) {
-            // The first acknowledgement may be lost. This one waits for the same record.
+            // The message is a duplicate, so the first acknowledgement may have been lost. Like that one,
+            // this acknowledgement leaves only after the `Taken` record is durable.
             return out.send(from, Packet::Ack { number });
         }
 
@@ -255,10 +259,12 @@ impl<M: Message> Link<M> {
     fn on_ack(&mut self, by: NodeId, number: u64, out: &mut Effects<Self>) {
         let oldest = self.oldest(by);
         let end = self.window_end(by);
+        // No message with this number can have been transmitted yet.
         if number >= end || number > self.sent(by) {
             return out.note(LinkEvent::OutsideWindow { from: by, number });
         }
         let Some(outgoing) = self.ends.outgoing.get(&by) else { return };
+        // Ignore a duplicate acknowledgement.
         if !outgoing.unacknowledged.contains_key(&number) {
             return;
         }
@@ -308,9 +314,9 @@ impl<M: Message> Link<M> {
 
 /// Runs a link within another node, and writes one record for all that it did.
 ///
-/// `record` makes the outer node's record of the link's records, or `None` if there is nothing to write. It
-/// is written before the link's other effects, which `translate` then gets in their order. The outer node's
-/// [`Durable::apply`] hands the link's records to its [`Ends`].
+/// `record` combines the link's records into one record of the outer node, or returns `None` if there is
+/// nothing to write. That record is written before the link's other effects, which `translate` then gets in
+/// their order. The outer node's [`Durable::apply`] hands the link's records to its [`Ends`].
 pub fn atomically<N: Node, M: Message, T>(
     out: &mut Effects<N>,
     run: impl FnOnce(&mut Effects<Link<M>>) -> T,
@@ -347,6 +353,7 @@ impl<M: Message> Node for Link<M> {
 
     fn boot(_: NodeId, config: &Config, ends: Ends<M>, out: &mut Effects<Self>) -> Self {
         let link = Link { config: *config, ends: Stable::recovered(ends), arrived: BTreeMap::new() };
+        // Timers do not survive a crash, and packets may have been lost with it, so retransmit each window.
         for &to in link.ends.outgoing.keys() {
             if link.transmit(to, 0, out) > 0 {
                 link.update_timer(to, out);

@@ -23,10 +23,10 @@ use crate::{Input, Node, NodeId, Step, Violation, compat::Members, fault::FaultE
 /// }
 /// ```
 ///
-/// With `not_checked`, an observer can also answer for convergence or for the promise to clients, as the
-/// lab's `Exemption` does. An observer that wraps others must pass that question on. In a model check, an
-/// invariant counts as not checked if it stops on any path, or starts on none. A scope's `Watch` has a
-/// `not_checked` of its own.
+/// Through `not_checked`, an observer can also report that convergence or the guarantee to clients was not
+/// checked, as the lab's `Exemption` does. An observer that wraps others must forward that method. In a model
+/// check, an invariant counts as not checked if it stops on any path, or starts on none. A scope's `Watch`
+/// has a `not_checked` of its own.
 pub trait Observer<N: Node> {
     /// Sees every step once, in order, with the nodes as they are after it.
     ///
@@ -52,9 +52,9 @@ pub trait Observer<N: Node> {
         None
     }
 
-    /// Says whether this observer allows for two processes with one id, of which the second is at
-    /// [`Nodes::old_disk`]. If it does not, a sweep stops showing it the steps of a run when a replaced disk
-    /// boots again.
+    /// Returns whether this observer supports two processes with one id, of which the second is at
+    /// [`Nodes::old_disk`]. If not, a sweep stops passing it the steps of a run once a replaced disk boots
+    /// again.
     fn handles_old_disks(&self) -> bool {
         false
     }
@@ -180,7 +180,7 @@ impl<N: Node, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
 #[derive(Debug)]
 pub struct Nodes<'a, N> {
     all: &'a [Option<N>],
-    /// The places of the liars as bits, and those of them that are hidden.
+    /// Two bit sets of places: the Byzantine nodes, and those of them that `correct` has hidden.
     liars: u32,
     hidden: u32,
     /// Whether the last place is that of an old disk.

@@ -12,8 +12,8 @@ pub const fn majority(n: usize) -> usize {
 
 /// A threshold quorum system: any `size` of the `members` form a quorum.
 ///
-/// Two systems over the same members [intersect](Quorum::intersects) when their sizes add up to more
-/// than the members; majorities intersect themselves (Flexible Paxos needs only the former).
+/// Two systems over the same members [intersect](Quorum::intersects) when their sizes add up to more than the
+/// number of members. A majority system also intersects itself, which Flexible Paxos does not require.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Quorum {
     members: Arc<[NodeId]>,
@@ -82,6 +82,7 @@ impl Quorum {
         for (slot, &member) in values.iter_mut().zip(self.members.iter()) {
             *slot = Some(value(member));
         }
+        // In descending order, the `size`-th value is the greatest that `size` members have reached.
         values.sort_unstable_by(|a, b| b.cmp(a));
         values.get_mut(self.size.checked_sub(1)?)?.take()
     }

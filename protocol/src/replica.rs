@@ -1,5 +1,5 @@
-//! The common face of the algorithms that replicate a [`StateMachine`], for tests and clients that work with
-//! any of them.
+//! The common interface of the algorithms that replicate a [`StateMachine`], for tests and clients that work
+//! with any of them.
 use crate::{Node, StateMachine};
 
 /// The command of a replica's state machine.

@@ -1,7 +1,7 @@
 //! A replicated state machine, with client sessions that deduplicate calls.
 //!
-//! It depends on nothing but the state machine, so all algorithms that replicate one share it. When a call
-//! may be applied, and who answers it, is up to each of them.
+//! This module depends only on the state machine, so all algorithms that replicate one share it. Each
+//! algorithm decides when a call may be applied, and which node answers it.
 use alloc::collections::{BTreeMap, btree_map::Entry};
 use core::{cmp::Ordering, ops::Bound};
 
@@ -18,9 +18,9 @@ use session::Session;
 ///
 /// "If it receives a command whose serial number has already been executed, it responds immediately without
 /// re-executing the request" (Raft §8; the same table appears in *Viewstamped Replication*, 1988). The table
-/// is part of the replicated state: every server that applied the same commands has the same one, so the next
-/// leader knows as well what was executed. A call that comes again with another command under its number is
-/// the same call: it gets the first one's result.
+/// is part of the replicated state: all servers that applied the same commands have the same table, so a new
+/// leader also detects duplicates. Calls are deduplicated by number alone: a retry with a different command
+/// gets the result of the first one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Replicated<S: StateMachine> {
@@ -93,6 +93,8 @@ impl<S: StateMachine> Replicated<S> {
         };
 
         match number.cmp(&session.number) {
+            // The client has since made a later call, so it no longer waits for this one, which must not run
+            // now.
             Ordering::Less => None,
             Ordering::Equal => session.output.clone(),
             Ordering::Greater => {
@@ -120,11 +122,11 @@ impl<S: StateMachine> Replicated<S> {
         matches!(self.seen(client, number), Seen::Never)
     }
 
-    /// Drops the outputs of these calls. Their numbers stay, so the same commands take effect, and each
-    /// replica may do this at its own time.
+    /// Drops the outputs of these calls. Their numbers stay, so deduplication is unaffected, and each replica
+    /// may do this at its own time.
     ///
-    /// A piece cannot carry a session without an output, so a machine that may be copied in pieces keeps them
-    /// all.
+    /// A state machine that reports a size may be copied in pieces, and a piece cannot carry a session
+    /// without its output. For such a machine, this does nothing.
     #[doc(hidden)]
     pub fn expire_outputs(&mut self, calls: &[(ClientId, u64)]) {
         if self.state_machine.size().is_some() {
@@ -139,8 +141,8 @@ impl<S: StateMachine> Replicated<S> {
         }
     }
 
-    /// Returns the state machine's size, if it can be copied in pieces. Outputs may have expired before it
-    /// began to report a size.
+    /// Returns the state machine's size, if it can be copied in pieces. That is impossible if an output has
+    /// expired, which may have happened before the machine began to report a size.
     #[doc(hidden)]
     pub fn size_in_pieces(&self) -> Option<usize> {
         let size = self.state_machine.size()?;

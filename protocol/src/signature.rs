@@ -55,7 +55,8 @@ impl Signature {
 
         let mut digest = Digest::new(signer.0.into());
         digest.write_usize(statement.len());
-        // `Digest` alone lets a change in one word cancel a change in a later one.
+        // With `Digest` alone, a change in one word could cancel a change in a later one, which would forge a
+        // signature. So the digest is fully mixed after each word.
         for word in statement.chunks(8) {
             digest.write(word);
             digest = Digest::new(digest.finish());

@@ -1,7 +1,7 @@
 //! Digests by which replicas compare their states.
 //!
-//! Equal states may be written differently: a hash set has any order, and a later program has more fields. So
-//! a state has several digests, and a difference counts only if neither of these can explain it.
+//! Equal states may be serialised differently: a hash set has any order, and a later release may have more
+//! fields. So a state has several digests, and a difference counts only if neither of these can explain it.
 use core::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};

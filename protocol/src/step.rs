@@ -104,7 +104,7 @@ pub enum StepKind<'a, N: Node> {
     Handled {
         /// The reading of the node's own clock, which may differ from the harness's time.
         clock: Time,
-        /// The packet that carried the input; `None` for a timer.
+        /// The packet that carried the input; `None` for a timer, and for the notice of a new connection.
         packet: Option<PacketId>,
         /// The message, timer or request.
         input: Cow<'a, Input<N>>,
@@ -149,7 +149,7 @@ pub enum StepKind<'a, N: Node> {
         /// How many records survived in total.
         records: u64,
     },
-    /// The node's disk failed: it will not come back (rule 3).
+    /// The node's disk failed, so the node never restarts (rule 3).
     Ended {
         /// A description of the disk failure.
         why: Cow<'a, str>,

@@ -7,9 +7,9 @@ use crate::NodeId;
 
 /// A reading of a clock: nanoseconds since some start.
 ///
-/// A node's own clock may be wrong, never goes backwards while the node is up, and readings of two
-/// incarnations of a node cannot be compared, unless the node states a [bound](crate::Node::clock_bound). In
-/// a [`crate::Step`] it is also the harness's time: nanoseconds since the run began.
+/// A node's own clock may be wrong, but never goes backwards while the node is up. Readings from before and
+/// after a restart cannot be compared, unless the node states a [bound](crate::Node::clock_bound). In a
+/// [`crate::Step`], this type also holds the harness's time: nanoseconds since the run began.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Time(pub u64);

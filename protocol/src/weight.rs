@@ -5,8 +5,9 @@ use core::hash::{Hash, Hasher};
 /// length, numbers with their width, and the length of a list or the variant of an enum with 8. The result is
 /// the same on every machine.
 ///
-/// It counts what the value feeds to a hasher, so it costs a step for each field and none for each byte. A
-/// [`Shared`](crate::Shared) value counts as its digest: weigh what it points to.
+/// The weight is the number of bytes that the value feeds to a hasher, so its cost grows with the number of
+/// fields, and not of bytes. A [`Shared`](crate::Shared) value counts only as its digest, so dereference it
+/// first.
 ///
 /// ```
 /// assert_eq!(synod_protocol::weight(&(7_u32, vec![0_u8; 100])), 4 + 8 + 100);

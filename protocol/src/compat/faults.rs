@@ -117,7 +117,8 @@ pub(crate) fn byzantine_text(fault: &ByzantineFault) -> String {
     }
 }
 
-/// What the parser must know about the cluster, because the text does not say it. The default knows nothing.
+/// The facts about the cluster that the parser needs, and that the text omits. The default is an unknown
+/// cluster.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Members<'a> {
     /// The number of nodes, including twins.

@@ -1,5 +1,5 @@
-//! Rule 5 for links like TCP: between two notices, a node handles a prefix of what its peer sent between two
-//! of its own.
+//! Checks rule 5 for links like TCP: on each connection, a node handles a prefix of the messages that its
+//! peer sent on it.
 //!
 //! A notice is the message by which the harness tells a node that its connection to a peer was replaced.
 //! Within one connection, messages must arrive in order, once and without gaps. After a notice or a restart,

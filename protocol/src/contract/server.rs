@@ -50,7 +50,7 @@ struct Output<N: Node> {
     effect: u32,
     /// All records up to this one must be durable first.
     after_records: u64,
-    /// An early send waits for nothing, and nothing waits for it.
+    /// An early send waits for no record or output, and does not hold back later outputs.
     is_early: bool,
     to: Place,
     content: Content<N>,
@@ -73,7 +73,8 @@ impl<N: Node> Server<N> {
         }
     }
 
-    /// Rule 7: the choices of the next step.
+    /// Records the choices that the harness announces for the next step, which rule 7 needs to repeat that
+    /// step.
     pub(super) fn chose(&mut self, choices: &[Choice]) -> Checked {
         if !self.choices.is_empty() {
             return breach(rule::STREAM, format!("{} chose twice without a step between", self.id));
@@ -125,7 +126,7 @@ impl<N: Node> Server<N> {
         out
     }
 
-    /// Rule 4, and the end of rule 5: nothing reaches a node that is down.
+    /// Checks rule 4, and the part of rule 5 by which a node that is down receives nothing.
     pub(super) fn may_handle(&mut self, clock: Time, input: &Input<N>) -> Checked {
         let id = self.id;
         if self.node.is_none() {
@@ -315,7 +316,7 @@ impl<N: Node> Server<N> {
         Ok(())
     }
 
-    /// A failed disk ends a node that is up, and keeps one that is down from booting.
+    /// Records a permanent disk failure, which takes the node down and forbids any later boot.
     pub(super) fn end(&mut self) -> Checked {
         if self.ended {
             return breach(rule::STREAM, format!("{} ended twice", self.id));

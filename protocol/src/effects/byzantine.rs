@@ -106,6 +106,7 @@ impl<N: Node> Effects<N> {
                 }
             };
 
+            // A broadcast repeats one message for each receiver, and is remembered only once.
             if history_length.is_some() && seen.last() != Some(&message) {
                 seen.push(message.clone());
             }

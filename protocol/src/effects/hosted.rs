@@ -16,8 +16,8 @@ impl<N: Node> Effects<N> {
 
     /// Answers a confirmed read. No write after `read_index` was acknowledged before the read began.
     ///
-    /// If the host has a result of its own, such as a panic, the caller is redirected to this node, whose
-    /// host tells it that result.
+    /// The host may produce a result of its own, such as a panic of the query. The caller is then redirected
+    /// to this node, whose host reports that result.
     #[inline]
     pub fn reply_to_read(&mut self, to: Caller, read_index: u64, query: impl Fn() -> N::Response) {
         let Some(host) = &self.host else { return self.reply(to, query()) };

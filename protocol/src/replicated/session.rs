@@ -1,7 +1,7 @@
 //! One client's entry in the session table.
 //!
-//! Snapshots and traces depend on how a session is written, hashed and printed, so one that has its output
-//! shows no `Option`.
+//! Snapshots and traces depend on how a session is serialised, hashed and printed. So these implementations
+//! treat a present output as a plain field, without the `Option` around it.
 use core::{
     fmt,
     hash::{Hash, Hasher},
@@ -9,7 +9,8 @@ use core::{
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeStruct};
 
-/// A client's latest call that took effect. Earlier ones need no memory: a client has one call open.
+/// A client's latest call that took effect. Earlier ones need not be stored, because a client has only one
+/// call open.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Session<O> {
     pub(super) number: u64,

@@ -109,6 +109,8 @@ pub(super) struct Parts<'a> {
 
 impl Parts<'_> {
     fn add<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
+        // Mixing in a key makes the sum depend on each part's position or name. A list's index goes only into
+        // the ordered digest, and the parts of a set all have the same key.
         let key = match self.kind {
             Kind::Tuple => Content::of(self.count),
             Kind::List => Content { unordered: 0, ordered: self.count },
@@ -156,12 +158,13 @@ impl<'a> Serializer for Digester<'a> {
     numbers!(Integer as i128: serialize_i8(i8) serialize_i16(i16) serialize_i32(i32) serialize_i64(i64) serialize_i128(i128));
     numbers!(Integer as u128: serialize_u8(u8) serialize_u16(u16) serialize_u32(u32) serialize_u64(u64) serialize_u128(u128));
 
-    /// A wider float reads the same JSON as another number, so the width is part of the shape.
+    /// The same JSON decodes to different numbers as an `f32` and as an `f64`, so the width is part of the
+    /// shape.
     fn serialize_f32(self, number: f32) -> Digested {
         Digester { path: pair(self.path, 32), ..self }.serialize_f64(number.into())
     }
 
-    /// The bits of a NaN differ between processors.
+    /// All NaNs count as one value, because their bits differ between processors.
     fn serialize_f64(self, number: f64) -> Digested {
         let bits = if number.is_nan() { u64::MAX } else { number.to_bits() };
         self.leaf(Kind::Float, &bits.to_le_bytes())
@@ -183,7 +186,8 @@ impl<'a> Serializer for Digester<'a> {
         Ok(Content::default())
     }
 
-    /// An upgrade may wrap a value in `Some`, so only `Some(None)` differs from its content.
+    /// `Some(x)` has the digest of `x`, because an upgrade may make a field optional. The exception is
+    /// `Some(None)`, which must differ from `None`.
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Digested {
         let content = value.serialize(self)?;
         Ok(if content == Content::default() { Content::of(1) } else { content })
