@@ -20,7 +20,8 @@ pub(crate) struct Alarm {
 const NEVER: Time = Time(u64::MAX);
 /// The alarm has no event.
 const NO_EVENT: Ticket = Ticket { at: NEVER, order: 0 };
-/// The event came up while the node was paused or busy, and waits in the node's inbox.
+/// The event was popped while the node was paused or busy, and waits in the node's inbox. This ticket's time
+/// is `NEVER`, so `Alarm::set` replaces it. That tells `release` that the timer was reset meanwhile.
 const HELD: Ticket = Ticket { at: NEVER, order: 1 };
 
 impl Alarm {

@@ -37,7 +37,7 @@ fn store_message(info: &PanicHookInfo<'_>) {
 #[inline]
 pub fn catch_node_panic<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     IN_NODE.set(true);
-    // A node that is left half changed is never used again, because the run ends.
+    // `AssertUnwindSafe` is sound here: a panic ends the run, so the half-updated node is never used again.
     let result = panic::catch_unwind(AssertUnwindSafe(run));
     IN_NODE.set(false);
     result.map_err(|_| MESSAGE.take())

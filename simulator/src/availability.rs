@@ -84,10 +84,11 @@ impl Availability {
 #[derive(Clone, Default)]
 struct Calls {
     open: u64,
-    /// When the first of them began to wait.
+    /// The start of the current outage: the last success if other calls were open then, or else the first
+    /// call since.
     waiting_since: Option<Time>,
     last_failure: Time,
-    /// The end of a pause after that failure, in which no client called.
+    /// The time at which clients began to call again, if none had a call open after that failure.
     resumed: Option<Time>,
 }
 
@@ -115,8 +116,9 @@ impl Calls {
         let since = self.waiting_since?;
         Some(match self.resumed {
             _ if self.open == 0 => (since, self.last_failure),
-            // The cluster may have recovered during the pause. So that counts only if the next call fails
-            // too, or waits even longer.
+            // No client called between the last failure and `resumed`, so the cluster may have recovered
+            // unnoticed. This gap counts as part of the outage only if the next call fails too, or waits at
+            // least as long as the gap lasted.
             Some(resumed) if now - resumed < resumed - self.last_failure => (resumed, now),
             _ => (since, now),
         })

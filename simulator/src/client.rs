@@ -267,6 +267,7 @@ impl Engine<'_> {
 
         let is_scripted = self.clients.scripted.contains(&slot);
         match &client.open {
+            // A scripted call that is due after the safety phase is not made.
             None if is_scripted && self.phase != Phase::Safety => {}
             None => {
                 if is_scripted {
@@ -276,6 +277,8 @@ impl Engine<'_> {
             }
             Some(open) if self.now >= open.give_up_at => self.time_out(slot),
             Some(_) => {
+                // The attempt has timed out, or a back-off has ended. An ordinary client moves on to the next
+                // node, while a scripted one changes nodes only on a redirect.
                 let next =
                     if is_scripted { client.via } else { NodeId(client.via.0 % self.config.nodes + 1) };
                 self.send_attempt(slot, next);
@@ -366,8 +369,8 @@ impl Engine<'_> {
     /// Returns how long the client waits for one node's answer.
     ///
     /// Overtime follows a missed deadline of the liveness phase: the load stops, and clients retry rarely. A
-    /// client that may give up keeps its usual pace in overtime, because it has to find a working node before
-    /// that.
+    /// client that may give up keeps its usual timeout in overtime, because it has to find a working node
+    /// before its call times out.
     fn attempt_timeout(&self, slot: u32) -> Duration {
         match self.overtime_timeout() {
             Some(timeout) if self.retries_for_ever_at(slot).is_some() => timeout,
@@ -450,6 +453,8 @@ impl Engine<'_> {
         self.counts.redirects += 1;
         let via = self.clients.slots[slot as usize].via;
         match hint {
+            // A hint is useless if it names the node that has just redirected the client, or one outside the
+            // cluster.
             Some(hint) if hint != via && (1..=self.config.nodes).contains(&hint.0) => {
                 self.send_attempt(slot, hint)
             }

@@ -89,6 +89,7 @@ impl Clock {
 
     /// A clock whose rate was changed is no longer synchronised, until its node boots again.
     fn set_rate(&mut self, now: Time, rate: u64) {
+        // Choose the offset so that the reading stays the same at `now`, and only its slope changes.
         let reading = self.read(now);
         self.rate = rate;
         self.offset = 0;
@@ -116,6 +117,8 @@ impl Clock {
     #[inline]
     pub(crate) fn time_of_reading(self, reading: Time) -> Time {
         let unbounded = self.time_of_unsynchronised_reading(reading);
+        // This inverts the clamp in `read`: a clock whose error is within `min..=max` reaches a reading
+        // between `reading - max` and `reading - min`.
         self.error_bounds
             .map_or(unbounded, |(min, max)| unbounded.clamp(shifted(reading, -max), shifted(reading, -min)))
     }
@@ -126,6 +129,7 @@ impl Clock {
         if self.rate == TRUE_RATE {
             return Time(elapsed);
         }
+        // Round up, so that a timer never fires before its node's clock shows the deadline.
         let moment = (u128::from(elapsed) << 32).div_ceil(self.rate.into());
         Time(u64::try_from(moment).unwrap_or(u64::MAX))
     }

@@ -1,8 +1,8 @@
 //! The interface between the engine, which is not generic, and the typed nodes.
 //!
 //! The engine is compiled once. It refers to messages, requests, answers and timers by numbers, and counts
-//! records. Whatever needs their types is behind [`Cluster`], which is compiled for each algorithm and should
-//! therefore stay small.
+//! records. All code that needs their types is behind [`Cluster`], which is compiled for each algorithm and
+//! should therefore stay small.
 use std::ops::Range;
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The configuration of a run. A seed means nothing without it, so print all of it beside the seed.
+//! The configuration of a run. A seed reproduces a run only with the same configuration, so print both.
 //!
 //! A run has two main phases. In the safety phase, the nemesis injects faults while clients make calls. In
 //! the liveness phase, enough nodes are healed, and new calls must succeed.
@@ -193,8 +193,8 @@ pub struct Disk {
     pub slow_sync: Range<Duration>,
     /// The probability that a crash which loses a record leaves a part of it on the disk.
     pub torn: f64,
-    /// Whether a node verifies what it boots from. Without checksums, it boots from whatever looks like
-    /// records.
+    /// Whether a node verifies the checksums of its records at boot. If not, it accepts any bytes that parse
+    /// as records.
     pub checksums: bool,
     /// The maximum number of damaged disks. With `None`, it is the number of nodes beyond
     /// [`Tolerance::needed`].

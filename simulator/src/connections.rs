@@ -16,10 +16,10 @@ use crate::draw::nanos;
 use crate::engine::{Engine, Event, node_index};
 use crate::network::Delivery;
 
-/// A connection that is younger than this sends a lost packet again. Otherwise a lossy link would do nothing
-/// but reconnect.
+/// A connection that is younger than this retransmits a lost packet instead of breaking. Otherwise a lossy
+/// link would do nothing but reconnect.
 const RETRANSMITS_FOR: Duration = Duration::from_secs(1);
-/// The delay of a packet that is sent again.
+/// The delay of a retransmitted packet.
 const RETRANSMISSION: Duration = Duration::from_millis(20);
 /// The time from a break to the first attempt to connect, and between further attempts.
 const RETRIES_AFTER: Duration = Duration::from_millis(20);
@@ -55,8 +55,8 @@ struct End {
     unhandled: VecDeque<(Position, Option<PacketId>)>,
     /// The connection broke, and the node has not been notified.
     is_broken: bool,
-    /// The peer must be notified first. An untimed replay records notices but not breaks, so it would take
-    /// two notices in a row at one end for two breaks.
+    /// The peer must be notified before this end is. An untimed replay records notices but not breaks, so it
+    /// would mistake two consecutive notices at one end for two separate breaks.
     awaits_peer_notice: bool,
     /// The queue has an attempt to connect this end.
     is_connect_queued: bool,
@@ -81,6 +81,7 @@ impl Ends {
             return false;
         }
 
+        // Fill the slot that `reserve` has kept for this message, or else insert a new one in order.
         match end.unhandled.binary_search_by_key(&position, |(position, _)| *position) {
             Ok(index) => end.unhandled[index].1 = packet,
             Err(index) => end.unhandled.insert(index, (position, packet)),
@@ -94,6 +95,7 @@ impl Ends {
     /// Returns the packet that the receiver may handle next.
     fn next(&mut self, from: NodeId, to: NodeId) -> Option<PacketId> {
         let &(_, first) = self.at(from, to).unhandled.front()?;
+        // The receiver may handle a message of a new connection only after its own notice.
         if self.at(to, from).is_broken { None } else { first }
     }
 
@@ -196,10 +198,12 @@ impl Engine<'_> {
             return true;
         }
 
+        // The packet has no route if its connection broke while it was in flight.
         if !connections.ends.routes.contains_key(&packet.id) {
             self.drop_packet(packet, Loss::Lost);
             return false;
         }
+        // An earlier message is still outstanding, or the receiver awaits its notice.
         if connections.ends.next(from, to) != Some(packet.id) {
             connections.held.insert(packet.id, packet.payload);
             return false;
@@ -284,6 +288,8 @@ impl Engine<'_> {
             .into_iter()
             .all(|(from, to)| self.servers[node_index(from)].is_up && !cuts.is_cut(from, to));
         let end = connections.ends.at(node, peer);
+        // Retry while a node is down or the link is cut, while the peer must be notified first, or while the
+        // previous connection is younger than the backoff.
         if end.is_broken && (!is_reachable || end.awaits_peer_notice || self.now - end.connected_at < BACKOFF)
         {
             self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));
@@ -291,6 +297,7 @@ impl Engine<'_> {
         }
 
         end.is_connect_queued = false;
+        // The end is no longer broken if its node has rebooted since this event was queued.
         if end.is_broken {
             let next_step = self.stream.number();
             connections.ends.connect(node, peer, self.now, next_step);

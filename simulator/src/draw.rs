@@ -143,6 +143,7 @@ impl Draws {
 
     /// Returns a uniform number in `0.0..1.0`.
     pub fn unit(&mut self) -> f64 {
+        // An `f64` has 53 significant bits, so this division is exact, and never rounds up to 1.
         (self.bits() >> 11) as f64 / (1u64 << 53) as f64
     }
 }
@@ -164,7 +165,7 @@ impl TryRng for Draws {
     }
 }
 
-/// Returns a number in `0..bound`.
+/// Maps random bits to a number in `0..bound` without a division, by taking the high half of the product.
 #[inline]
 fn scale(bits: u64, bound: u64) -> u64 {
     ((u128::from(bits) * u128::from(bound)) >> 64) as u64
@@ -178,6 +179,8 @@ impl Probability {
     pub(crate) const NEVER: Probability = Probability(0);
 
     pub(crate) fn new(probability: f64) -> Probability {
+        // The scale is 2^63, because a probability of 1 would not fit at 2^64. `hits` compares 63 bits
+        // accordingly.
         Probability((probability * (1u64 << 63) as f64) as u64)
     }
 

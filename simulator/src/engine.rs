@@ -31,8 +31,8 @@ use crate::traffic::Traffic;
 /// once, in this crate.
 pub(crate) type Engine<'a> = State<dyn Cluster + 'a>;
 
-/// The state of a run. A reference to it coerces to one to an [`Engine`], because the cluster is the last
-/// field.
+/// The state of a run. The cluster is the last field, so that `&mut State<C>` coerces to a reference to an
+/// [`Engine`].
 #[derive(Clone)]
 pub(crate) struct State<C: ?Sized> {
     pub(crate) config: Config,

@@ -338,6 +338,8 @@ pub(crate) fn log_interpolate(mildest: f64, hardest: f64, x: f64) -> f64 {
     let mut low = mildest;
     let mut high = hardest;
     let mut x = x;
+    // Bisect the range on a logarithmic scale, with the geometric mean as its middle. Each round consumes one
+    // binary digit of `x`.
     for _ in 0..24 {
         let middle = (low * high).sqrt();
         x *= 2.0;

@@ -325,6 +325,8 @@ impl Engine<'_> {
     /// Reverts a fault, and tells the observers that it has ended.
     pub(crate) fn end_fault(&mut self, OngoingFault { action, victims, .. }: OngoingFault) {
         if let FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } = &action {
+            // Links count their cuts, so a flapping cut that is healed at this moment must not be healed
+            // twice.
             if !matches!(action, FaultAction::Flap { is_cut: false, .. }) {
                 self.links.cuts.heal(&cut.links);
             }
@@ -391,7 +393,8 @@ impl Engine<'_> {
         self.set_clock(id, &|clock, _| clock.jump(by));
     }
 
-    /// Bits can only rot on a disk that holds some.
+    /// Returns whether the fault can hit this disk. Bit rot and unreadable sectors need stored records to
+    /// damage.
     fn has_data_to_damage(&self, id: NodeId, action: &FaultAction) -> bool {
         let store = &self.servers[node_index(id)].disk.store;
         let needs_bytes = matches!(action, FaultAction::BitRot | FaultAction::LatentError);

@@ -61,6 +61,8 @@ pub(crate) fn choose_healed_nodes(
     let is_byzantine = |id: &NodeId| config.liars.plan.is_liar(*id);
     let is_always_healed =
         |id: &NodeId| (config.tolerance.spared.contains(id) || always_restarts(*id)) && !is_byzantine(id);
+    // `false` sorts first, so the order is: always healed, intact, Byzantine, lost. The sort is stable, and
+    // keeps the shuffled order within each class.
     nodes.sort_by_key(|id| (!is_always_healed(id), lost.contains(id), is_byzantine(id)));
 
     let mut healed = Vec::new();

@@ -1,4 +1,4 @@
-//! Finds the first event at which two runs differ that ought to be the same.
+//! Finds the first event at which two supposedly identical runs diverge.
 use std::cell::RefCell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -11,9 +11,10 @@ use crate::simulation::{Simulation, Workload};
 
 /// A hash after each event of a run, and what happened in the event.
 ///
-/// Each hash covers everything up to its event, with the states of all nodes after each event. The trace hash
-/// contains a state only occasionally, and a state may differ long before the node does something else. So
-/// two journals agree up to some event and differ from there on, and bisection finds that event.
+/// Each hash covers everything up to its event, including the states of all nodes after each event. The trace
+/// hash alone would not do: it includes a state only occasionally, and a node's state may differ long before
+/// its behaviour does. Because the hashes are cumulative, two journals agree up to some event and differ from
+/// there on, so bisection finds that event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Journal(Vec<Entry>);
 

@@ -57,9 +57,10 @@
 //!    away. Some new calls must [take effect](Simulation::takes_effect), and [every call](LivenessPromise)
 //!    must be answered. At a deadline the load stops, and a cluster that makes no progress even then is
 //!    [stuck](Liveness::Stuck). Otherwise, each healed node must complete its [unfinished
-//!    work](Simulation::pending_work) within the time of that deadline.
+//!    work](Simulation::pending_work) within another `liveness.within`, or a multiple of it after many calls.
 //! 3. **Convergence**, if the caller supplies a [check of all nodes](Simulation::disagreement), such as that
-//!    replicas are equal. The other nodes are healed too, and the check must pass within the same time again.
+//!    replicas are equal. The other nodes are healed too, and the check must pass within another
+//!    `liveness.within` for every eight nodes.
 //!
 //! # Faults
 //!

@@ -87,7 +87,7 @@ pub(crate) struct Progress {
 /// Overtime is divided into this many ticks. At most one new call begins in each.
 const TICKS: u32 = 200;
 
-/// The shortest time between two ticks, or two attempts of a patient client.
+/// The shortest time between two ticks, or between two attempts of a client in overtime.
 const MIN_PAUSE: Duration = Duration::from_millis(1);
 
 impl Engine<'_> {
@@ -108,8 +108,8 @@ impl Engine<'_> {
         self.queue.push(self.now.after(self.config.liveness.within), Event::LivenessDeadline);
     }
 
-    /// Returns whether clients have stopped making calls of their own accord. Further calls could hide a lost
-    /// message that no node sends again, or keep an overload going.
+    /// Returns whether clients have stopped starting new calls. Further calls could mask a lost message that
+    /// no node retransmits, or keep an overload going.
     pub(crate) fn has_load_stopped(&self) -> bool {
         match &self.phase {
             Phase::Safety => false,
@@ -173,6 +173,8 @@ impl Engine<'_> {
         };
 
         let is_first_tick = progress.stuck_at.is_none();
+        // The first tick sets `stuck_at`, and `count_answer` postpones it whenever the cluster makes
+        // progress.
         if self.now >= *progress.stuck_at.get_or_insert(self.now.after(overtime)) {
             self.liveness = Liveness::Stuck {
                 core: std::mem::take(&mut progress.healed),

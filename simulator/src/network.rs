@@ -193,11 +193,13 @@ fn exponential_nanos(bits: u64, mean: f64) -> u64 {
     let error = MAX_RELATIVE_ERROR * mean;
     let min = (nanos - error) as u64;
     let max = (nanos + error) as u64;
+    // The result is exact if both ends of the error interval truncate to the same nanosecond.
     if min == max { min } else { (exponential(bits) * mean) as u64 }
 }
 
-/// A bound on the approximation's error, relative to the mean. It is five times what the tests find. Most of
-/// that is the remainder of the exact function's series, 2 z^25 / 25 with z up to 1/3.
+/// A bound on the approximation's error, relative to the mean. It is five times the largest error that the
+/// tests find. Most of that error is the remainder of the exact function's series, 2 z^25 / 25 with z up to
+/// 1/3.
 const MAX_RELATIVE_ERROR: f64 = 1e-12;
 
 /// Equals [`exponential`] except for the last few bits. Both compute −ln u for the uniform u = bits / 2^64.

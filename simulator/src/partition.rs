@@ -120,6 +120,7 @@ fn bridge(ids: &[NodeId]) -> Cut {
 /// different one for each.
 fn ring(ids: &[NodeId]) -> Cut {
     let count = ids.len();
+    // A node sees `reach` neighbours on each side. Together with itself, they are at least a majority.
     let reach = majority(count) / 2;
     let is_far = |a: usize, b: usize| {
         let separated = a.abs_diff(b);

@@ -38,8 +38,9 @@ pub const CONVERGENCE: &str = "Convergence after the heal";
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Engine<'_> {
-    /// Ends all faults. As many nodes as the algorithm needs are healed and booted, and their links are
-    /// clean. The others stay as they are and are cut off, because a cluster must do without them.
+    /// Ends the safety phase, and begins the liveness phase. As many nodes as the algorithm needs are healed
+    /// and booted, and the links among them become fault-free. The others keep their state and are
+    /// partitioned away, because the cluster must make progress without them.
     pub(crate) fn end_safety(&mut self) {
         if self.phase != Phase::Safety {
             return;
@@ -120,6 +121,7 @@ impl Engine<'_> {
     /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration
     /// must have allowed that.
     fn end_if_too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
+        // Failed nodes are chosen last, so one is among the healed only if too few others are left.
         let lacks_quorum = healed.iter().any(|id| self.servers[node_index(*id)].has_failed_for_good);
         if lacks_quorum {
             let failed_nodes = self.servers.iter().filter(|server| server.has_failed_for_good).count() as u32;

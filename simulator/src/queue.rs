@@ -14,7 +14,7 @@ pub enum QueueKind {
     /// A timing wheel of small keys, with the events in a slab beside it. It is the fast one.
     #[default]
     Wheel,
-    /// A balanced tree from the standard library. It is the one that is plainly correct.
+    /// A balanced tree from the standard library, which serves as the reference implementation.
     Tree,
 }
 

@@ -1,9 +1,9 @@
 //! Recovery at boot, wiped disks and failed disks (a restart must never lose an fsynced record).
 //!
-//! A node whose disk is damaged never boots again. If it booted from less than it had promised, every
-//! algorithm that relies on its disk would break, and that would say nothing about the algorithm. For the
-//! same reason no more disks are damaged than the cluster can do without, unless the run asks for it: a
-//! cluster that loses more rightly stops.
+//! A node whose disk is damaged never boots again. If it booted without records that it had acknowledged as
+//! durable, every algorithm that relies on its disk would fail, through no fault of its own. For the same
+//! reason, faults damage no more disks than the cluster tolerates, unless the run asks for it: a cluster that
+//! loses more is expected to stop.
 use synod_protocol::{NodeId, Place};
 
 use crate::engine::{Engine, node_index};
@@ -53,8 +53,8 @@ impl Engine<'_> {
     }
 
     /// Takes a node down and replaces its disk by an empty one. Nothing happens if the cluster or its group
-    /// needs every disk, or if another node is down, damaged, or has not joined again: damage is only noticed
-    /// when a disk is read.
+    /// needs every disk, if any disk is damaged, or if another node is down or has not rejoined. A damaged
+    /// disk counts even while its node runs, because the node may not detect the damage until its next boot.
     pub(crate) fn wipe(&mut self, source: FaultSource, victim: Option<NodeId>, down_for: u64) {
         let Some(victim) = victim.filter(|id| self.can_lose_disk(*id)) else {
             return self.schedule_next_fault(source);

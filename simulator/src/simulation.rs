@@ -186,8 +186,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     /// Sets a final check of all nodes, such as that replicas are equal. When the healed nodes have finished
-    /// their work, the others are healed too, and the check must pass within [the same
-    /// time](crate::LivenessGoal::within). Otherwise the run violates [`CONVERGENCE`](crate::CONVERGENCE).
+    /// their work, the others are healed too, and the check must pass within [the liveness
+    /// deadline](crate::LivenessGoal::within) for every eight nodes, rounded up. Otherwise the run violates
+    /// [`CONVERGENCE`](crate::CONVERGENCE).
     #[must_use]
     pub fn disagreement(mut self, disagreement: Disagreement<N>) -> Self {
         self.state.cluster.hooks.disagreement = Some(disagreement);

@@ -38,15 +38,15 @@ struct Slowdown {
     admits_next_event: bool,
 }
 
-/// Counters over all nodes, by which the engine skips the checks for stalls while there is none.
+/// Counters over all nodes, which let the engine skip the checks for stalls while no node is stalled.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Stalls {
     /// How many nodes are paused or slow.
     stalled_nodes: usize,
     /// How many slowdowns have begun in this run.
     slowdowns_begun: u64,
-    /// How many held events were released in bulk. They share one instant, and the check for a run whose time
-    /// stands still allows for them.
+    /// How many held events were released in bulk. They all happen at one instant, so the engine adds them to
+    /// its limit on the events at one time.
     pub(crate) released: u64,
 }
 
@@ -94,6 +94,8 @@ impl Engine<'_> {
         });
 
         if is_paused {
+            // An event that `step_done` has released goes back to the inbox during the pause, so revoke its
+            // admission.
             slowdown.admits_next_event = false;
         } else if pause_has_ended && !slowdown.is_busy {
             // The node handles one by one what arrived during the pause.
@@ -126,6 +128,7 @@ impl Engine<'_> {
         if std::mem::take(&mut slowdown.admits_next_event) {
             return false;
         }
+        // An idle slow node handles the event at once, and is then busy for the duration of a step.
         if !slowdown.is_busy {
             slowdown.is_busy = true;
             let done_at = slowdown.begin_step(self.now);

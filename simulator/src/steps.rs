@@ -225,8 +225,8 @@ impl<'a> Engine<'a> {
             uses += 1;
         }
         self.cluster.keep_timers(&is_used);
-        // The new limit leaves at least as many free ids as this search had work, so that it takes constant
-        // time for each timer.
+        // The new limit leaves room for about as many new ids as this scan has visited timers and nodes, so
+        // that the scans take amortised constant time for each timer.
         self.timer_limit = (greatest.0 + 1).max(2 * uses + self.config.nodes);
     }
 

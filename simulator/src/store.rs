@@ -49,7 +49,7 @@ pub(crate) struct ByteStore {
     read: Option<DecodedPrefix>,
 }
 
-/// Frames that a boot has decoded. They are unchanged as long as the disk says so.
+/// The frames that a boot has decoded. They are unchanged as long as `Device::is_untouched` holds.
 #[derive(Clone, Copy, Debug)]
 struct DecodedPrefix {
     end: Position,
@@ -73,7 +73,7 @@ pub(crate) type Damage = String;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Failure {
     Damaged(Damage),
-    /// A record has the right checksum, so its type is at fault and not the disk.
+    /// A record has a valid checksum but does not decode, so the bug is in its type, and not in the disk.
     Undecodable(String),
 }
 
@@ -193,8 +193,8 @@ impl ByteStore {
     }
 
     /// Reads the records that the last boot has not decoded, or all of them if those may have changed, and
-    /// cuts off what was never durable. If `verify_checksums` is false, whatever looks like a record is
-    /// believed. `known_records` is how many records the caller has from the last boot.
+    /// truncates a torn tail. If `verify_checksums` is false, any bytes that parse as a record are accepted.
+    /// `known_records` is how many records the caller has from the last boot.
     ///
     /// # Errors
     /// A durable record is missing or damaged, or cannot be decoded.
@@ -203,6 +203,8 @@ impl ByteStore {
         verify_checksums: bool,
         known_records: u64,
     ) -> Result<Recovered<R>, Failure> {
+        // Resume after the decoded prefix only if the caller still has exactly those records, and no write or
+        // fault has touched their bytes.
         let from = match self.read {
             Some(DecodedPrefix { end, verify_checksums: was_verified })
                 if was_verified == verify_checksums
@@ -243,6 +245,7 @@ impl ByteStore {
 impl ByteStore {
     pub(crate) fn flip_bit(&mut self, draws: &mut Draws) {
         let Some(sector) = self.any_sector(draws) else { return };
+        // Choose a bit among the bytes that hold data: a mark in a header sector, or else frames.
         let used = (self.end - sector * SECTOR).min(SECTOR);
         let used = if sector < HEADER_BYTES / SECTOR { Mark::LENGTH } else { used };
         self.device.flip(sector * SECTOR * 8 + draws.below(used as u64 * 8) as usize);

@@ -137,6 +137,7 @@ impl<M: Steppable> TimeTravel<M> {
         if self.position == self.checkpoints.len() as u64 * self.interval {
             self.checkpoints.push(self.present.clone());
             if self.checkpoints.len() > MAX_CHECKPOINTS {
+                // Keep the checkpoints 0, 2, 4, …, which are those at multiples of the doubled interval.
                 let mut position = 0;
                 self.checkpoints.retain(|_| {
                     position += 1;

@@ -100,6 +100,7 @@ impl<T: Copy + Eq + Hash> Timers<T> {
     #[cold]
     fn remove_unarmed(&mut self) {
         self.list.retain(|(_, alarm)| !alarm.is_off());
+        // Doubling the threshold keeps the amortised cost of a cleanup constant for each timer.
         self.cleanup_length = MIN_CLEANUP_LENGTH.max(2 * self.list.len());
         self.indices.clear();
         if self.list.len() > MAX_LINEAR_SEARCH {

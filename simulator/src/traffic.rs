@@ -124,7 +124,7 @@ impl Traffic {
     /// were sent.
     #[inline]
     pub(crate) fn interferes(&mut self, now: Time, kind: &'static str) -> bool {
-        // A kind is nearly always the same constant, so that its address is enough to know it.
+        // A kind is nearly always the same string constant, so comparing its address avoids a search.
         if !std::ptr::eq(self.cached_kinds[kind.len() % CACHED_KINDS], kind) {
             self.remember(kind);
         }
@@ -163,6 +163,8 @@ impl Traffic {
             let begins = link.free_at.max(now);
             let transmission_ns = (HEADER_BYTES + cluster.json_length(message)) * 1_000_000_000 / bandwidth;
             let added_delay_ns = begins.0 + transmission_ns - now.0;
+            // The link's send queue is full, so the message is dropped. An idle link still accepts a message
+            // whose transmission alone exceeds the limit.
             if added_delay_ns > MAX_BACKLOG_NS.max(transmission_ns) {
                 return Delivery::Lost;
             }
@@ -179,10 +181,11 @@ impl Traffic {
     }
 }
 
-/// Delivers messages between nodes one after the other: of all that are in flight, the oldest on the link
-/// with the highest priority (Burckhardt et al. 2010, with links in the place of their threads). Priorities
-/// are drawn, and at a few drawn deliveries the link whose turn it is falls behind all others. So a bug that
-/// needs d such orderings is found with a probability that falls with d, and not with the length of the run.
+/// Delivers messages between nodes one at a time. The next one is always the oldest on the link with the
+/// highest priority (PCT, Burckhardt et al. 2010, with links in place of threads). Priorities are random, and
+/// at a few random deliveries, the change points, the leading link drops to the lowest priority. So a bug
+/// that needs d ordering constraints is found with a probability that falls with d, and not with the length
+/// of the run.
 #[derive(Clone)]
 struct PriorityPool {
     /// The messages of each link, oldest first.
@@ -221,6 +224,8 @@ impl PriorityPool {
         while self.change_points.last() == Some(&self.deliveries) {
             self.change_points.pop();
             if let Some(link) = self.highest() {
+                // The number of remaining change points is below every initial priority, and below that of
+                // each link that was demoted before.
                 self.priorities[link] = self.change_points.len() as u64;
             }
         }

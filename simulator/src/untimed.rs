@@ -12,9 +12,9 @@
 //! 2. *Addresses are relative.* "The newest RequestVote from n1 to n2" still names a message when an earlier
 //!    election is removed, and with it the term in all later messages. Lists that address messages by content
 //!    hardly shrink at all.
-//! 3. *Nothing is decided early.* A message that is never delivered is lost. A disk syncs only when a
-//!    delivery needs it to, since a message leaves only after the records before it are durable. So a crash
-//!    may lose every record that no delivery relied on. A message from `send_early` relies on no record.
+//! 3. *Decisions are lazy.* A message that is never delivered is lost. A disk syncs only when a delivery
+//!    needs it to, since a message leaves only after the records before it are durable. So a crash may lose
+//!    every record that no delivery relied on. A message from `send_early` relies on no record.
 //!
 //! # Random choices
 //!

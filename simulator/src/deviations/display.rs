@@ -102,7 +102,7 @@ impl fmt::Display for Strike {
                     FaultAction::ClockJump | FaultAction::FailedSync | FaultAction::Disconnect => {
                         write!(f, " at {at}")
                     }
-                    // Until it restarts, the node does not notice.
+                    // The node detects the damage only when it restarts.
                     FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
                         write!(f, " at {at}, and it restarts {lasts:?} later")
                     }

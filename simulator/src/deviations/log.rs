@@ -201,6 +201,7 @@ impl DeviationLog {
     ) -> u64 {
         let start = nanos(range.start);
         let end = nanos(range.end);
+        // The middle of the i-th part lies at (2i - 1) / 2n of the range.
         let share = u128::from(end.saturating_sub(start)) * (2 * u128::from(node.0) - 1);
         let nominal = start + (share / u128::from(2 * self.nodes)) as u64;
         self.decide_unsigned(Site::Timer, draw_id, drawn, nominal)
@@ -257,6 +258,7 @@ impl DeviationLog {
             }
             Mode::Replay { calls, .. } => {
                 let Call { client, number, .. } = drawn;
+                // Shrinking may have removed this call, so take the client's next one that is still listed.
                 let (_, call) = calls.range((client, number)..=(client, u64::MAX)).next()?;
                 // The node that the client asks first must still exist in a shrunk cluster.
                 let via = NodeId(call.via.0.clamp(1, self.nodes as u32));

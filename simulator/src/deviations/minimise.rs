@@ -116,7 +116,7 @@ impl Shrinker<'_> {
 
         let TrialResult { fails, steps } = (self.run_trial)(config);
         self.tries += 1;
-        // Even a run without steps costs something.
+        // Count one extra step, so that even trials without steps exhaust the budget.
         self.steps += steps + 1;
 
         // The caller's progress monitor may stop the search, but only after the violation was reproduced.
@@ -150,8 +150,8 @@ impl Shrinker<'_> {
         self.keep_if_failing(self.config_with(left))
     }
 
-    /// Removes all deviations of a kind at once. In most runs the delay of no packet matters, nor when
-    /// clients called.
+    /// Tries to remove all deviations of one kind at once. Most failures depend neither on any packet's delay
+    /// nor on the times of the calls.
     fn remove_whole_kinds(&mut self) {
         let mut groups: Vec<u64> = self.deviations().iter().map(removal_rank).collect();
         groups.sort_unstable();
@@ -203,8 +203,10 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Adopts a smaller cluster, if it works without deviations: some are too small to do anything at all.
+    /// Adopts a smaller cluster if it still fails, but passes without deviations. Some clusters are too small
+    /// to work at all, and would fail for that unrelated reason.
     fn try_smaller_cluster(&mut self, candidate: Config) -> bool {
+        // With no deviations left, there is no passing run to compare with, so keep at least three nodes.
         if self.deviations().is_empty() {
             return candidate.nodes >= 3 && self.keep_if_failing(candidate);
         }
@@ -246,6 +248,7 @@ impl Shrinker<'_> {
             }
 
             let uses_free_id = |deviation: &Deviation| matches!(deviation, Deviation::Call(call) if call.client.0 == free_id);
+            // If this client has kept a higher id, the next one is numbered after it.
             free_id = if self.deviations().iter().any(uses_free_id) { free_id + 1 } else { client.0 + 1 };
         }
     }

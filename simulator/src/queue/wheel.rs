@@ -74,8 +74,8 @@ fn tick(key: u128) -> u64 {
     (key >> (64 + TICK_BITS)) as u64
 }
 
-/// The events are apart from the keys, so that the code for these is compiled once and not for each type of
-/// event.
+/// The event queue. Events are stored apart from their keys, so that the code for the keys is compiled once,
+/// and not for each type of event.
 #[derive(Clone)]
 pub(crate) struct Wheel<E> {
     keys: Keys,
@@ -149,6 +149,7 @@ impl Keys {
         let tick = tick(key);
         let index = (key & INDEX_MASK) as u32;
 
+        // The subtraction wraps for a tick in the past, which thus falls outside this range.
         if (1..=SLOTS).contains(&tick.wrapping_sub(self.current_tick)) {
             // The event is at most one rotation ahead, so it goes into the list of its tick.
             let slot = (tick % SLOTS) as usize;
@@ -267,6 +268,8 @@ impl Keys {
     #[inline(never)]
     fn pop_from_next_tick(&mut self) -> Option<NonZeroU128> {
         let mut next_listed_tick = next_occupied(&self.occupied_ticks, self.current_tick);
+        // A rotation that begins no later than the next known tick may hold an earlier key, so move its keys
+        // to the first level before choosing.
         while self.next_rotation_start <= next_listed_tick.min(self.overflow_tick)
             && self.next_rotation_start != NEVER
         {
@@ -274,7 +277,7 @@ impl Keys {
             next_listed_tick = next_occupied(&self.occupied_ticks, self.current_tick);
         }
 
-        // This also covers the end, when both are `NEVER`.
+        // The overflow heap has the next tick, or the queue is empty, in which case both are `NEVER`.
         if next_listed_tick >= self.overflow_tick {
             return self.pop_from_overflow(next_listed_tick);
         }
@@ -293,8 +296,8 @@ impl Keys {
     /// Begins the next rotation, whose keys move to the first level.
     #[inline(never)]
     fn cascade_rotation(&mut self) {
-        // There is no key between the current tick and that rotation, and now all ticks of the rotation have
-        // their slots.
+        // No key lies between the current tick and that rotation, so skip to the tick before it. Every tick
+        // of the rotation is then within reach of the first level, where `push` puts its keys.
         self.current_tick = self.next_rotation_start - 1;
         let slot = (self.next_rotation_start / SLOTS % SLOTS) as usize;
         let mut next = mem::replace(&mut self.rotation_lists[slot], NONE);
@@ -335,10 +338,12 @@ impl Keys {
         self.sort_and_pop_due()
     }
 
-    /// Takes the first of this key and of the list that follows it. `due` is empty.
+    /// Returns the earliest of this key and the list that follows it, and moves the others to `due`, which
+    /// must be empty.
     #[inline(never)]
     fn pop_earliest_of_list(&mut self, key: u128, mut next: u32) -> Option<NonZeroU128> {
         let second = self.links[next as usize];
+        // Two keys need no sort.
         if second.next == NONE {
             self.due.push(key.max(second.key));
             return NonZeroU128::new(key.min(second.key));
@@ -372,7 +377,7 @@ fn next_occupied(bitmap: &[u64; BITMAP_WORDS], current: u64) -> u64 {
         return current + 1 + u64::from(upper.trailing_zeros());
     }
 
-    // The first word comes again at the end, for its lower part.
+    // The search wraps around, and visits the first word again at the end, for its bits below `bit`.
     for words_ahead in 1..=BITMAP_WORDS {
         let bits = bitmap[(word + words_ahead) % BITMAP_WORDS];
         if bits != 0 {

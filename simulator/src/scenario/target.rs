@@ -1,9 +1,9 @@
 //! The targets of a scenario's actions for which [`Who`](super::Who) has no variant: a follower, a set of
 //! nodes, or one link.
 //!
-//! Programs match on `Who` and build `Action`s, so neither can grow. Such a target is therefore the setting
-//! `target.RULE.ACTION`, with a value such as `follower`, `n1 n3` or `leader -> n2`. It replaces the `who` of
-//! that action. Both numbers count from 1.
+//! Users' programs match on `Who` and build `Action`s field by field, so neither type can be extended. Such a
+//! target is therefore the setting `target.RULE.ACTION`, with a value such as `follower`, `n1 n3` or
+//! `leader -> n2`. It replaces the `who` of that action. Both numbers count from 1.
 use std::fmt;
 
 use synod_protocol::NodeId;
@@ -96,6 +96,8 @@ impl Target {
     ) -> Option<Vec<NodeId>> {
         let leader = draws.pick(leaders).copied();
         let mut followers = running.to_vec();
+        // Without a leader, no node counts as a follower. A node that the target names by number is not drawn
+        // again.
         followers.retain(|id| {
             leader.is_some() && !leaders.contains(id) && self.numbered_nodes().all(|named| named != *id)
         });

@@ -99,7 +99,7 @@ impl Device {
     }
 }
 
-/// A write is durable at once. The cache that a crash loses is the store's.
+/// A write to the device is durable at once. The cache that a crash loses belongs to `ByteStore`.
 impl File for Device {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
         let bytes = Device::read(self, range.start, range.end.min(self.bytes.len()));

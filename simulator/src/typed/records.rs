@@ -165,7 +165,8 @@ impl<N: Node> Records<N> {
     }
 }
 
-/// Applies records in their long or short form. Returns whether each long one came back from its short form.
+/// Applies records in their long or short form. Returns whether each long one equals the expansion of its
+/// short form.
 fn apply_all<N: Node>(durable: &mut N::Durable, records: Vec<N::Record>) -> bool {
     let mut all_round_trip = true;
     for record in records {

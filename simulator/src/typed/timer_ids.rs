@@ -27,6 +27,7 @@ impl<T: Copy + Eq + Hash> TimerIds<T> {
 
     #[inline]
     pub(super) fn find(&self, timer: T) -> Option<TimerId> {
+        // A linear search is valid only while no id is free, because a free id still holds its last timer.
         if self.timers.len() <= MAX_LINEAR_SEARCH && self.free.is_empty() {
             return Some(TimerId(self.timers.iter().position(|known| *known == timer)? as u32));
         }

@@ -97,7 +97,7 @@ pub struct Address {
     /// Whether a duplicate stays in flight.
     #[serde(default, skip_serializing_if = "is_default")]
     pub again: bool,
-    /// A hash of the content in the original run. One with this content is preferred, whatever its age.
+    /// A hash of the content in the original run. A packet with this content is preferred, whatever its age.
     #[serde(skip)]
     pub digest: Option<u64>,
 }
@@ -117,7 +117,7 @@ impl Address {
         Address { from, to, kind: kind.into(), older: 0, again: false, digest: None }
     }
 
-    /// Prefers one with this content.
+    /// Prefers the packet with this content.
     #[must_use]
     pub fn with_content<N: Node>(self, input: &Input<N>) -> Address {
         Address { digest: Some(digest(&Content::Input(input.clone()))), ..self }

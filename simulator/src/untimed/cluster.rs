@@ -333,8 +333,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             Action::Crash { node, .. } => is_up(*node) && self.may_go_down(*node),
             // The process of a replaced disk does not exist until this boot adds it.
             Action::Boot { node } | Action::Choose { node, .. } if self.is_free_for_old_disk(*node) => true,
-            // An old disk may hold the only copy that its node has of some writes, so no further disk can be
-            // spared.
+            // While an old disk runs, it may hold its node's only copy of some writes, so the cluster cannot
+            // tolerate the loss of another disk.
             Action::Wipe { .. } if self.old_disk_of.is_some() => false,
             Action::Boot { node } | Action::Wipe { node } => exists(*node) && !is_up(*node),
             Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => exists(*node),

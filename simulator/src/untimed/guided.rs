@@ -18,7 +18,7 @@ use super::seeds::Purpose;
 use super::walk::{FeatureHit, WalkSegment, Walker};
 use crate::Draws;
 
-/// The search walks this share of its plans from boot, to find new ways into the state space.
+/// The search starts this share of its plans at boot, to reach new regions of the state space.
 const FROM_BOOT_SHARE: f64 = 0.3;
 
 /// The search continues from the rarest of this many states.
@@ -149,8 +149,8 @@ impl Guide {
                 Some(&index) => {
                     let state = &mut self.states[index];
                     state.visits += 1;
-                    // A short walk is cheap to repeat. One of equal length sometimes replaces it, to vary
-                    // what the feature omits.
+                    // Prefer the shorter walk, which is cheaper to replay. One time in ten, an equally long
+                    // walk replaces it too, to vary the parts of the state that the feature ignores.
                     let slack = u32::from(self.draws.chance(0.1));
                     if may_keep && total_moves(start) + moves < total_moves(&state.walk) + slack {
                         state.walk = walk();

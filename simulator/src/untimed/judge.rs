@@ -42,9 +42,9 @@ pub trait Judge<N: Node> {
         None
     }
 
-    /// Returns whether the algorithm has to survive that this node loses its disk now. The shrinker leaves
-    /// out every other
-    /// [`Action::Wipe`]: it would otherwise "find" that a cluster loses data when all its disks go at once.
+    /// Returns whether the algorithm must tolerate the loss of this node's disk now. If not, the shrinker
+    /// skips the [`Action::Wipe`]. It would otherwise report the trivial counterexample in which all disks
+    /// are lost at once.
     fn may_wipe(&self, nodes: Nodes<'_, N>, size: u32, node: NodeId) -> bool {
         let _ = (nodes, size, node);
         false

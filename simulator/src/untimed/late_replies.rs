@@ -1,9 +1,9 @@
 //! Runs in which the reply to an old request arrives just when its receiver waits for a reply of that kind
 //! again.
 //!
-//! A node that counts such a reply for its new request is wrong, and random delays hardly ever show it: the
-//! reply has to outlast restarts, lost disks or elections, and then arrive within one round trip. So a run
-//! has one to three *episodes*, each about one node, the asker:
+//! A node that counts such a stale reply for its new request has a bug, which random delays hardly ever
+//! expose: the reply has to outlast restarts, lost disks or elections, and then arrive within one round trip.
+//! So a run has one to three *episodes*, each about one node, the asker:
 //!
 //! 1. **Ask.** A timer, a client or a restart makes the asker send something. One round of its messages
 //!    reaches only some nodes. Copies of these requests, and the replies to them, are *held*. Everything else
@@ -15,8 +15,8 @@
 //!    nodes that it has a quorum only with the held replies, and the rest of the cluster carries on without
 //!    it. Clients call both sides.
 //!
-//! Nothing here knows what a message means. A reply is whatever reaches the asker because of a request. A
-//! copy of it is delivered whenever the asker sends a request of the same
+//! The generator does not interpret messages. It treats as a reply any message that reaches the asker because
+//! of a request. A copy of that reply is delivered whenever the asker sends a request of the same
 //! [kind](synod_protocol::Message::kind) again, in this episode or a later one.
 //!
 //! The probabilities only shape the search: every run that they produce is a legal one.
@@ -90,8 +90,8 @@ struct RunGenerator<'a> {
     all_nodes: Vec<NodeId>,
     /// This client makes most calls, so that they build on each other's answers.
     client: ClientId,
-    /// The messages that may be delivered next. The cluster also has all that were lost, and the end of the
-    /// run delivers those.
+    /// The messages that may be delivered next. Those that the generator drops stay in flight in the cluster,
+    /// and the end of the run delivers them.
     sent: Vec<Address>,
     held: Vec<HeldReply>,
 }
@@ -100,21 +100,20 @@ struct HeldReply {
     reply: Address,
     /// The kind of the request that caused the reply.
     request_kind: Cow<'static, str>,
-    /// A reply is delivered once in each part of an episode, or it could cause requests and answer them for
-    /// ever.
+    /// A reply is delivered at most once in each part of an episode. Otherwise it could trigger a new
+    /// request, answer that too, and so on for ever.
     is_delivered: bool,
 }
 
-/// What makes the asker send something.
+/// The event that makes the asker send its requests.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stimulus {
     Call,
     Timers,
-    /// The others also miss the first thing that they wait for, such as a heartbeat, and so they are ready to
-    /// vote.
+    /// The other nodes, except leaders, also fire their earliest timer, as if they had missed a heartbeat, so
+    /// that they are ready to vote.
     TimersEverywhere,
-    /// The asker restarts or gets a new disk, and then asks the others to let it in or to bring it up to
-    /// date.
+    /// The asker restarts or gets a new disk, and then sends requests to rejoin or to catch up.
     Restart,
 }
 
@@ -166,8 +165,8 @@ impl RunGenerator<'_> {
         }
         if stimulus == Stimulus::Restart {
             self.wait_until_joined(asker, &all_nodes);
-            // The asker helps to accept writes that some nodes lack. If old replies tell it what to recover,
-            // it loses them.
+            // Commit writes in a bare majority that includes the asker. If it later recovers from stale
+            // replies, it loses these writes.
             self.make_calls_in_majority(asker);
         }
 
@@ -217,7 +216,8 @@ impl RunGenerator<'_> {
         if stimulus == Stimulus::Restart {
             self.allow_redelivery();
             self.restart(asker, episode.loses_disk);
-            // Some nodes ask only when they hear of a leader.
+            // Some nodes send their requests only after a message from the leader, so fire the leader's
+            // timer.
             for node in self.cluster.preferred_targets() {
                 self.fire_earliest_timer(node);
             }
@@ -232,7 +232,8 @@ impl RunGenerator<'_> {
 
         self.sent.clear();
         self.allow_redelivery();
-        // The first timer may only arm the one that sends, as a follower's does when it gives its leader up.
+        // Fire twice, because the first timer may only arm the one that sends, as when a follower first
+        // suspects its leader.
         self.fire_all_timers(asker);
         self.fire_all_timers(asker);
         self.collect_sent();
@@ -266,8 +267,8 @@ impl RunGenerator<'_> {
         repliers.retain(|id| requests.iter().any(|request| request.to == Place::Node(*id)));
         self.draws.shuffle(&mut repliers);
         let random_count = 1 + self.draws.below(repliers.len() as u64) as usize;
-        // The cluster can replace disks only while a majority has not heard the request, unless that is a
-        // request to recover.
+        // If disks are to be lost, prefer a single replier: the cluster can replace disks only while a
+        // majority has not received the request. A recovery request is exempt.
         let likely_count =
             if episode.loses_disk && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
         repliers.truncate(self.one_of(&[likely_count, likely_count, 1, random_count]));
@@ -388,7 +389,8 @@ impl RunGenerator<'_> {
         self.collect_sent();
     }
 
-    /// Lets the group hear nothing for so long that all its timeouts end, and then recover.
+    /// Fires all timers of the group twice and loses their messages, as in a long outage. Then lets the group
+    /// recover.
     fn expire_timeouts(&mut self, group: &[NodeId]) {
         for node in group.iter().chain(group) {
             self.fire_all_timers(*node);

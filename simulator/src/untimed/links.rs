@@ -52,7 +52,8 @@ impl<V: Default> Links<V> {
     }
 }
 
-/// Nodes count up and clients count down, so the links among up to fifteen of them have a hint each.
+/// Returns the slot of a link's hint. Nodes count up from 1 and clients count down from 15, so the links
+/// among up to fifteen of them do not collide.
 fn hint_of((from, to): Link) -> usize {
     let digit = |place| match place {
         Place::Node(id) => id.0 % 16,

@@ -133,6 +133,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 // remaining work.
                 extended_deadline = Some(self.cluster.now().after(within));
             }
+            // If no client waits and no timer is armed, nothing can finish the remaining work, so the
+            // deadline need not be awaited.
             let is_out_of_time = if waiting.is_empty() {
                 next_timer.is_none() || self.cluster.now() > extended_deadline.unwrap_or(deadline)
             } else {
@@ -168,9 +170,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
 
             let mut retrying_clients = waiting;
             if self.awaits_every_call && !self.has_new_call.contains(&true) {
-                // A new call could hide a lost message that no node sends again. So the calls from
-                // before the phase must be answered first, and the new ones then get a deadline of
-                // their own.
+                // A new call could mask a lost message that no node retransmits. So the calls from before the
+                // phase must be answered first, and the new ones then get a deadline of their own.
                 let is_open = |client: &ClientId| self.cluster.node_of_open_call(*client).is_some();
                 if retrying_clients.iter().any(is_open) {
                     retrying_clients.retain(is_open);
@@ -203,9 +204,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         healed
     }
 
-    /// Describes the work that a node has yet to finish, which includes rejoining after a restart.
-    /// A node that never rejoins would keep its share of the limit on nodes that are down, so that no other
-    /// could fail again.
+    /// Describes the work that a node has yet to finish, which includes rejoining after a restart. A node
+    /// that never rejoins would count against `max_down` for ever, so that no other node could fail again.
     fn unfinished_work(&self, node: &N) -> Option<String> {
         let limits_nodes_down = self.cluster.max_down.is_some();
         let is_recovering = limits_nodes_down && !(self.cluster.has_rejoined)(node);

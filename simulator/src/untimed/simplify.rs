@@ -76,8 +76,8 @@ fn delivery_index(actions: &[InternedAction], send_index: usize) -> Option<usize
     actions[send_index..].iter().position(is_arrival).map(|offset| send_index + offset)
 }
 
-/// Replaces a crash and its restart by another enabled action. Often the crash only makes a node forget what
-/// a message or a timer would end as well.
+/// Replaces a crash and its restart by another enabled action. Often the crash only clears volatile state
+/// that a message or a timer would clear as well.
 pub(super) fn replace_crashes(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
     if actions.len() > MAX_LENGTH_TO_REPLACE_CRASHES {
         return;
@@ -228,8 +228,8 @@ fn old_disk_id(nodes: u32, actions: &[InternedAction]) -> Option<NodeId> {
     actions.iter().any(|action| matches!(action, Action::Wipe { .. })).then_some(NodeId(nodes + 1))
 }
 
-/// Tries the list with one action moved earlier. With fewer nodes a quorum is reached sooner, so that a
-/// message may come too late that came in time before.
+/// Tries the list with one action moved earlier. A smaller cluster reaches a quorum sooner, so a message that
+/// arrived in time in the larger one may now arrive too late.
 fn try_moving_one_action_earlier(
     shrinker: &mut Shrinker<'_>,
     nodes: u32,

@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 
 use super::flights::digest;
 
-/// Only the first fields count, or a log in the view would make every state a new one.
+/// Only the first fields count. Otherwise a log in the view would make every state look new.
 const MAX_VARIANTS: usize = 4;
 const MAX_NUMBERS: usize = 6;
 
@@ -83,7 +83,8 @@ impl Hasher for ViewSummary {
         self.write_u64(number as u64);
     }
 
-    /// A text or a slice of integers has no useful order, but its changes show.
+    /// A string or a slice of integers has no useful order, so it counts as its digest, which still shows a
+    /// change.
     fn write(&mut self, bytes: &[u8]) {
         if self.numbers_seen < MAX_NUMBERS {
             self.write_u64(digest(&bytes));

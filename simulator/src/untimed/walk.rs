@@ -51,8 +51,9 @@ impl WalkSegment {
         WalkSegment { style, seed: draws.bits(), moves: Style::of(style).moves }
     }
 
-    /// Draws a walk without guidance. Some walks change their style, because a bug may need the effects of
-    /// two. Others are short, because a cluster that decides only once has nothing more to show afterwards.
+    /// Draws a walk without guidance. Some walks change their style midway, because a bug may need the faults
+    /// of two styles. Others are short, because a cluster that decides only once reaches no new states
+    /// afterwards.
     pub fn blind_walk(draws: &mut Draws) -> Vec<WalkSegment> {
         let mut segments = vec![WalkSegment::drawn(draws)];
         match draws.below(10) {
@@ -190,6 +191,7 @@ impl Walk<'_> {
         if self.draws.chance(self.style.isolate_leader) {
             // The preferred targets of faults are usually the leaders.
             let leader = self.draws.pick(&self.cluster.preferred_targets()).copied();
+            // The leader sorts last, so the truncation below leaves it outside `side`.
             side.sort_by_key(|id| Some(*id) == leader);
         }
         let any_size = 1 + self.draws.below(side.len() as u64) as usize;
@@ -227,7 +229,7 @@ impl Walk<'_> {
             _ => 0.0,
         };
 
-        // An isolated leader's calls make entries that a later leader lacks, and reads that may be stale.
+        // Calls to an isolated leader create entries that a later leader lacks, and reads that may be stale.
         if stimulus == Stimulus::Call && self.draws.chance(self.style.isolate_leader) {
             leaders.retain(|id| !self.walker.side.contains(id));
             return Some((stimulus, *self.draws.pick(&leaders)?));
@@ -313,8 +315,8 @@ impl Walk<'_> {
 
     /// Makes a call, follows one redirect, and returns the node that was asked last.
     fn call(&mut self, node: NodeId) -> NodeId {
-        // A client that still waits would abandon its call, and a call without an answer constrains the
-        // history less.
+        // Prefer an idle client. One that still waits would abandon its call, and an unanswered call
+        // constrains the history less.
         let client = self.cluster.idle_client(&mut self.draws);
         self.cluster.start_call(client, node, &mut self.draws);
         self.after_step(node, &"call");
@@ -340,6 +342,7 @@ impl Walk<'_> {
         // The crash loses up to this many unsynced disk records, and the messages that wait for them.
         let lose = if wipes || self.draws.chance(0.4) { 0 } else { 1 + self.draws.below(8) };
         self.cluster.crash(node, lose);
+        // The cluster skips a crash that would exceed its limit on the nodes that are down.
         if self.cluster.is_up(node) {
             return;
         }
@@ -351,8 +354,8 @@ impl Walk<'_> {
         // The coverage of a guided search takes boots and lost disks into account.
         self.walker.features.restarted(node, wipes);
 
-        // A node that is stuck in its recovery would block all further faults, so most styles leave the
-        // recovery alone.
+        // A node that is stuck in its recovery would block all further faults, so most styles inject no fault
+        // into the recovery.
         let is_network_healthy = self.style.healthy_recovery;
         // The recovery has a budget of its own, which allows no further crash.
         let faults_of_move =

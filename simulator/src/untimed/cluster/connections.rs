@@ -133,6 +133,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// broken connection.
     fn lose_sent_from(&mut self, node: NodeId, is_lost: fn(&Flight) -> bool) {
         for peer in self.peers(node) {
+            // A pending notice is the first flight of its link. The node has not sent it, so it is kept.
             let notices = usize::from(self.has_pending_notice(node, peer));
             let messages = &self.flights.index.on((Place::Node(node), Place::Node(peer)))[notices..];
             let is_broken = self.has_pending_notice(peer, node);

@@ -322,8 +322,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.emit(Place::Node(id), StepKind::Crashed { records });
     }
 
-    /// Replaces the disk of a node that is down. Nodes that were given new disks before sync first: an
-    /// operator waits until they have joined durably, and a later crash must not take that back.
+    /// Replaces the disk of a node that is down. First, every node that was wiped earlier syncs its records.
+    /// This models an operator who waits until those nodes have rejoined durably, so that a later crash
+    /// cannot undo that.
     pub(super) fn wipe(&mut self, id: NodeId) {
         for other in self.ids() {
             let host = &self.hosts[node_index(other)];

@@ -65,8 +65,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 }
 
-/// Returns the indices of these times in ascending order. A sort is a lot of code, so it is kept out of the
-/// generic methods.
+/// Returns the indices of these times in ascending order. A sort compiles to a lot of code, so it is kept out
+/// of the generic methods.
 fn sorted_indices(times: Vec<Time>) -> Vec<usize> {
     let mut order: Vec<_> = times.into_iter().zip(0..).collect();
     order.sort_unstable();

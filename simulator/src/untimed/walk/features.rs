@@ -141,6 +141,7 @@ impl Features {
                 history.fallen |= fell;
             }
             let effects = cluster.take_effect_kinds();
+            // A step without any tracked effect, such as one that only sets a timer, adds no feature.
             if effects != 0 {
                 let step = StepFeature {
                     cause,

@@ -24,7 +24,8 @@ const MAX_DELIVERIES: u32 = 400;
 /// Each kind has its own limit of held messages, so that heartbeats do not crowd out rare kinds.
 const MAX_HELD: usize = 64;
 
-/// Beyond this many held messages of a kind, fewer and fewer deliveries leave a copy.
+/// Beyond this many held messages of a kind, a delivery leaves a copy with a probability that is inversely
+/// proportional to their number.
 const ENOUGH_COPIES: f64 = 16.0;
 
 /// The largest number of stale replies to one request.
@@ -157,7 +158,8 @@ impl Walk<'_> {
             let receiver_changes = self.walker.features.changes(node_at(address.to));
             let packet =
                 Packet { kind: digest(&address.kind), step, sender_changes, receiver_changes, address };
-            // A request is in flight only if it is meant to arrive late.
+            // A request normally arrives in the action that sends it. One that is in flight is meant to
+            // arrive late, so it is held.
             match packet.address.from {
                 Place::Client(_) => self.hold(packet),
                 _ => self.walker.deliverable.push(packet),
@@ -339,6 +341,8 @@ impl Walk<'_> {
         if self.draws.chance(self.style.overtaking) {
             let older =
                 self.walker.held.of_kind(packet.kind).iter().rev().filter(|older| older.address.to == to);
+            // Deliver one of the three newest held messages of this kind for the same receiver, which thus
+            // arrives out of order.
             if let Some(older) = older.take(1 + self.draws.below(3) as usize).last().cloned() {
                 self.deliver_keeping_copy(&older);
             }

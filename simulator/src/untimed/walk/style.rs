@@ -203,7 +203,7 @@ fn churn(base: Style, draws: &mut Draws) -> Style {
     }
 }
 
-/// Nodes lose their state right after they have committed to something, and their messages outlive them.
+/// Nodes lose their state right after a change of role, while their messages are still in flight.
 fn amnesia(base: Style, draws: &mut Draws) -> Style {
     Style {
         moves: 40,
@@ -294,6 +294,8 @@ fn pick_weighted<T>(options: impl IntoIterator<Item = (T, u64)>, draws: &mut Dra
     let mut chosen = None;
     for (option, weight) in options {
         total += weight;
+        // Weighted reservoir sampling: each option replaces the choice so far with probability
+        // `weight / total`, which needs only one pass.
         if weight > 0 && draws.below(total) < weight {
             chosen = Some(option);
         }
