@@ -77,6 +77,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             self.start = booted;
             // The opening runs on `self.start`, and records its actions in `self.opening`.
             self.run_opening();
+            // No node made a choice in its boot, so this is the only outcome, and it stays in `self.start`.
             if chosen.is_empty() {
                 return;
             }
@@ -142,6 +143,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                         actions.push(action.clone().choosing(*node, values));
                     }
                 }
+                // The action makes no choice, or has too many combinations. In the second case its successor
+                // carries the violation `TOO_MANY_CHOICES`, which ends the check with an error.
                 _ => actions.push(action),
             }
         }

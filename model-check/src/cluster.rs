@@ -230,7 +230,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
 
             // Responses need no drop action: one may simply never arrive, and a client may retry at any time.
-            // A node need not recover from the loss of a message to itself, which no network drops.
+            // If recovery is checked, a node's messages to itself are not dropped: no real network loses
+            // them, so the node need not recover from such a loss.
             let is_reliable = || packet.from == packet.to && self.conditions.has_recovery();
             if is_for_node && budget_left.drops > 0 && !is_reliable() {
                 actions.push(Action::Drop { packet: packet.clone() });

@@ -46,7 +46,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// an empty one.
     pub(crate) fn crash(&self, state: &mut State<N, W>, node: NodeId, lose: u32, unsent: u32) -> bool {
         if lose == WHOLE_DISK {
-            // All outputs leave before the disk is lost. Those that never arrive stand for the unsent ones.
+            // The crash itself cuts off no output. An output that is never delivered is equivalent to one
+            // that was never sent.
             let lost_records = 0;
             let unsent_outputs = 0;
             let has_crashed = self.crash(state, node, lost_records, unsent_outputs);

@@ -248,8 +248,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.check_with_goal_path(no_goal, engine, threads, limits, progress).map(|(checked, _)| checked)
     }
 
-    /// Names the functions in which a search spends its time, so that the calling crate compiles them and
-    /// others share its copies.
+    /// Refers to the functions in which a search spends its time, so that the calling crate instantiates
+    /// them, and the crates that depend on it reuse that code.
     #[doc(hidden)]
     pub fn name_hot_loops() {
         std::hint::black_box([bfs::explore::<N, W> as *const (), AnyState::new::<N, W> as *const ()]);
@@ -360,7 +360,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         Ok((checked, goal_path))
     }
 
-    /// Rejects what is known before the search to be beyond the model or the engine.
+    /// Rejects, before the search begins, a node or a scope that the model or the engine does not support.
     fn require_checkable(&self, engine: Engine) -> Result<(), CheckError> {
         let needs_links_like_tcp = N::reconnected(&self.scope.config).is_some();
         if needs_links_like_tcp {
@@ -380,7 +380,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let crash_model = self.scope.cursors;
         match (&self.symmetry, crash_model) {
             (None, _) => Err(CheckError::NoSymmetry),
-            // A closure may name a node, and a renamed state has no path to replay.
+            // A user's property may refer to a particular node id, and a renamed state has no path for a path
+            // check to replay.
             _ if !self.conditions.is_empty() => Err(CheckError::NoSymmetry),
             (Some(_), CrashModel::Records) => Ok(()),
             (Some(_), _) => Err(CheckError::OutputsInOrder),

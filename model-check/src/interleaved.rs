@@ -22,8 +22,8 @@ const MAX_WALK_LENGTH: u64 = 1_000;
 /// states afterwards.
 const SHARE: u64 = 16;
 
-/// The search is shallow while the average walk is this many times as deep. One that gets deeper is likely to
-/// finish.
+/// The search counts as shallow while the average walk is at least this many times as deep. A search that
+/// gets deeper than that is likely to finish, so the walks then get less time.
 const SHALLOW: u64 = 4;
 
 /// Trying to recover costs more than a whole walk, so only one walk in this many does it.
@@ -123,6 +123,8 @@ impl Sampler<'_> {
     fn after_level(&mut self, counts: Counts) -> bool {
         let new_states = counts.unique - self.states;
         self.states = counts.unique;
+        // This is `depth * SHALLOW <= steps / walks` without the division, so it also holds before the first
+        // walk.
         let is_shallow = counts.depth * SHALLOW * self.walks <= self.steps;
         let share = if is_shallow { new_states * SHARE } else { new_states / SHARE };
 

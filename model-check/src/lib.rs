@@ -79,8 +79,8 @@
 //! 1. *The network is a multiset in the order of digests.* Links keep no order (rule 5).
 //! 2. *Timers and requests without effect are pruned, but deliveries never are.* A delivery removes the
 //!    packet, and makes the records that it waited for durable.
-//! 3. *Among equal packets, only the one that waits for the fewest records is delivered.* It reaches all that
-//!    the others reach.
+//! 3. *Among equal packets, only the one that waits for the fewest records is delivered.* Every state that
+//!    another copy leads to is also reachable through this one.
 //! 4. *Redirects, and responses that no client awaits, are not sent.* A client may try any node at any time.
 //! 5. *The history keeps only the order between calls and returns.* Linearizability needs no more.
 //! 6. *After the last crash of the budget, the disks of nodes that are up are forgotten*: no node will boot

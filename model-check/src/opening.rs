@@ -54,7 +54,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
         }
 
-        // Only the goals that the search itself reaches count.
+        // The goals that the opening reached stay in `Cluster::reached_goals`, and count as reached. They are
+        // cleared from the state so that the search does not record the empty path as leading to them.
         self.start.reached_goals = 0;
     }
 

@@ -92,6 +92,7 @@ pub(crate) fn check_each_path<N: Node, W: Watch<N>>(
         let Some(edge) = last.edges.next() else {
             stack.pop();
             path.pop();
+            // The next leaf shares with the previous one only the part of the path that backtracking keeps.
             shared_prefix = shared_prefix.min(path.len());
             continue;
         };

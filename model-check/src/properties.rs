@@ -17,8 +17,9 @@ pub(crate) struct Properties {
     pub(crate) always: Vec<&'static str>,
     /// The coverage goals, each with its bit in a state's `reached_goals`.
     pub(crate) sometimes: Vec<(&'static str, u64)>,
-    /// For some goals, the bit and the fingerprint of a state into which a step reaches the goal. stateright
-    /// sees only the first step into each state, which may be another.
+    /// Pairs of goal bits and the fingerprint of a state that a step reaching those goals leads to.
+    /// stateright checks a state only on its first visit, which may be by a step that does not reach the
+    /// goal.
     #[cfg_attr(not(feature = "stateright"), expect(dead_code))]
     pub(crate) witnesses: Vec<(u64, u64)>,
 }

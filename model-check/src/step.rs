@@ -156,6 +156,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         let has_output = self.send_outputs(state, id, &result.outputs);
         state.servers[index] = after.clone();
+        // With clocks, every timer that fires advances the time, so it has an effect even if its handler does
+        // nothing.
         let has_advanced_time = now.is_some() && matches!(input, Some(Input::Timer(_)));
         has_output
             || result.wrote_record
@@ -228,15 +230,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         let mut result = StepResult::from_effects(after, id, effects, may_crash);
         if let Some(after) = &result.after {
-            // A server's `digest` covers only its node, so the timers are compared separately.
+            // A server's `digest` covers only its node, so the timers are compared separately. A timer that
+            // merely expires (`timers`), or that only arms itself again (`before.timers`), is no change.
             result.is_changed = after.digest() != before.digest()
                 || (after.timers != timers && after.timers != before.timers);
         }
         result
     }
 
-    /// Shows the step to the watch, or reuses what it found in an equal one. That depends only on the memory
-    /// of the watch, on the step, and on the other nodes.
+    /// Shows the step to the watch, or reuses its cached verdict. The verdict depends only on the watch's
+    /// state, on the step, and on the other nodes.
     fn run_watch(&self, state: &State<N, W>, step_key: u64, transition: Moment<'_, N>) -> WatchResult<W> {
         let mut key = Digest::new(WATCH_SEED);
         (&state.watch, step_key).hash(&mut key);
@@ -364,6 +367,8 @@ impl<N: Node> StepResult<N> {
                 }
                 Effect::Persist(record) => {
                     wrote_record = true;
+                    // Only a crash can lose a record or lead to a boot that reads it, so records are not kept
+                    // once no crash is left.
                     if may_crash {
                         server.unsynced.push(record.clone());
                     }

@@ -2,10 +2,10 @@
 //! explored once.
 //!
 //! This is sound if each step of a renamed state is the renamed form of a step of the original state: then
-//! the same states can be reached from both, except for the names, and the verdict is the same. The first
-//! state may tell nodes apart, as a scripted first election does, which makes the reduction smaller, and no
-//! less sound. stateright's depth-first search remembers only representatives, but goes on from the states as
-//! they are, so its paths are real ones.
+//! the same states can be reached from both, except for the names, and the verdict is the same. The initial
+//! state need not be symmetric, as after a scripted first election. Fewer states merge then, but the
+//! reduction is still sound. stateright's depth-first search stores only representatives in its visited set,
+//! and expands the original states, so its paths can be replayed.
 use std::sync::Arc;
 
 use synod_protocol::{Input, Names, Node, NodeId, Place, Renamed, Shared};

@@ -55,6 +55,8 @@ fn check_commutes(
         if let Some(index) = expected.iter().position(|other| *other == fingerprint(&successor)) {
             expected.swap_remove(index);
         } else if successor.0.violation().is_none() {
+            // A violating state is exempt: its message may name nodes and is not renamed, so its fingerprint
+            // need not match.
             return Err(CheckError::TellsNodesApart(renamed_state.0.details().describe_action(action)));
         }
     }

@@ -97,6 +97,8 @@ impl<'a> Walks<'a> {
     fn walk_until_stopped(&self, should_continue: &mut dyn FnMut(&[usize]) -> bool) {
         while !self.stop.load(Ordering::Relaxed) {
             let number = self.started.fetch_add(1, Ordering::Relaxed);
+            // Walks with lower numbers still run to their end. One of them may fail too, and the lowest
+            // number wins whichever thread finishes first.
             if self.has_earlier_failure(number) {
                 return;
             }

@@ -94,8 +94,8 @@ pub(crate) struct AnyCluster {
     stop: Arc<StopCondition>,
 }
 
-/// Ends a search from outside. stateright cannot do this if it runs on one thread: then it does not even look
-/// at its time limit.
+/// Ends a search from outside. stateright offers no way to do this on one thread, where it does not even
+/// check its time limit.
 #[derive(Default)]
 struct StopCondition {
     /// If set, no state has actions, so the search ends.
@@ -114,8 +114,9 @@ pub(crate) struct StateAtDepth {
     /// of different depths count as different: if a state was first found at the limit, it is still expanded
     /// when a shorter path leads to it.
     depth: u64,
-    /// The goals that the last step reached, if stateright reports them, and otherwise 0. It would miss a
-    /// goal whose step leads to a state that it knows.
+    /// The goals that the last step reached, if stateright reports them, and otherwise 0. They are part of
+    /// the state because stateright would otherwise miss a goal whose step leads to a state that it has
+    /// visited.
     goals: u64,
 }
 
