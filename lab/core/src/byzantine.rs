@@ -106,7 +106,7 @@ impl ByzantineModel {
     }
 
     /// Draws a plan from the settings; `None` if the cluster cannot have these liars. The model checker
-    /// passes no `faults_end`, and gets a plan that needs neither a clock nor a memory.
+    /// passes no `faults_end`, and gets a plan that depends neither on time nor on earlier messages.
     pub(crate) fn draw_plan(
         &self,
         settings: &Lying,
@@ -221,7 +221,7 @@ fn draw_splits(plan: &Liars, faults_end: Time, draws: &mut Draws) -> Vec<Split> 
     splits
 }
 
-/// Lists the plans that have one lie less than this one, or a simpler one.
+/// Lists the shrinker's candidates: the plans with one mutation rule, receiver, split or twin fewer.
 pub(crate) fn simpler_plans(plan: &Liars) -> Vec<Liars> {
     let mut simpler = Vec::new();
     let mut add_edited = |edit: &dyn Fn(&mut Liars)| {

@@ -41,7 +41,7 @@ pub struct Event {
     previous: Option<usize>,
     /// The event that sent the message which arrives here.
     sent_by: Option<usize>,
-    /// A message arrives here, and the step that sent it was left out.
+    /// Whether a message arrives here whose sending step the trace omits.
     has_unknown_sender: bool,
 }
 
@@ -156,6 +156,8 @@ impl Causality {
         };
 
         let first = &self.events[from];
+        // Step numbers count all steps, and indexes only the recorded ones. If the numbers are further apart
+        // than the indexes, the trace omits steps in between.
         let has_gap = |end: usize| end > from && self.events[end].number - first.number > end - from;
         // A network event has no causal successors.
         first.place != Place::Network && end.is_some_and(has_gap)
@@ -415,7 +417,7 @@ fn describe_input(input: &Json) -> String {
     }
 }
 
-/// A client that asks the wrong node is redirected, and has no answer yet.
+/// Describes an answer to a call. A redirect, which a client gets from the wrong node, is named as such.
 fn answer_to(call: &Json, answer: &Json) -> String {
     let what = if answer.get("Elsewhere").is_some() { "a redirect for" } else { "the answer to" };
     format!("{what} call {call}")

@@ -209,6 +209,8 @@ impl Tracker {
         let Caller { client, number, .. } = caller;
         self.has_checked = true;
         let received = entry_of(&mut self.received, id);
+        // `has_seen` is a step of `id` whose message the member had received before it sent its own. If that
+        // step came after the read began, the two messages are a round trip within the read.
         let mut confirms = |member| member == id || entry_of(received, member).has_seen > start_step;
         if quorum.reached(&mut confirms) {
             return Ok(());
@@ -238,7 +240,8 @@ fn entry_of<T: Clone + Default>(entries: &mut Vec<T>, id: NodeId) -> &mut T {
 
 impl<N: Node> Observer<N> for ReadQuorumCheck<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        // A Byzantine node confirms nothing, and its steps are hidden.
+        // The check is off in a run with Byzantine nodes: their confirmations prove nothing, and observers do
+        // not see their steps.
         if nodes.has_liars() {
             self.tracker.has_liars = true;
             return Ok(());

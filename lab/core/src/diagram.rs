@@ -155,7 +155,7 @@ impl<A: Simulated> Diagram<A> {
                     let is_retry = self.rows.is_retry(*caller);
                     let again = if is_retry { " again" } else { "" };
                     let text = format!("{} asks{again}: {}", caller.client, A::format_request(request));
-                    // A repeated request counts as quiet: clients that get no answer ask again without end.
+                    // A retry counts as a quiet step, because clients that get no answer retry indefinitely.
                     NodeStep::Input { from: None, text, is_new: !is_retry, is_timer: false }
                 }
             },
@@ -265,6 +265,7 @@ impl Rows {
     /// Returns whether the request is a retry. A client without a response retries, perhaps at another node.
     fn is_retry(&mut self, Caller { client, number, .. }: Caller) -> bool {
         match self.latest_calls.iter_mut().find(|(other, _)| *other == client) {
+            // Call numbers only grow, so a number at or below the client's latest one is not a new call.
             Some((_, latest)) => std::mem::replace(latest, number.max(*latest)) >= number,
             None => {
                 self.latest_calls.push((client, number));

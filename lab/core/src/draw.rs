@@ -112,8 +112,8 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     }
 
     if has_valid_size {
-        // This call chooses the Byzantine nodes and their behaviour. The seed may add some of its own accord
-        // only if the user has not changed the algorithm's list of faults.
+        // This call chooses the Byzantine nodes and their behaviour. The seed may add some without a
+        // `liars.*` setting only if the user has not changed the algorithm's list of faults.
         subject.table().byzantine.plan(&mut config, faults == subject.faults);
     }
     config
@@ -145,8 +145,8 @@ pub fn try_draw(
     Ok((config, node_config))
 }
 
-/// Validates the settings from which others are derived. An algorithm allocates for each node, so this comes
-/// before it is asked anything.
+/// Validates the sizes and times from which other settings are derived. Call this before any of the
+/// algorithm's hooks, which may allocate memory for each node.
 pub(crate) fn check_size(subject: &Subject, config: &Config) -> Result<(), String> {
     let name = subject.name;
     let min = subject.least_nodes;
@@ -161,7 +161,8 @@ pub(crate) fn check_size(subject: &Subject, config: &Config) -> Result<(), Strin
         .map_err(|error| error.to_string())
 }
 
-/// Returns twice the time for which clients may think before they have made the calls of the liveness phase.
+/// Returns twice the longest time that the clients' pauses can add up to before they have made the calls of
+/// the liveness phase.
 pub(crate) fn time_for_liveness(config: &Config) -> Duration {
     const A_YEAR: f64 = 365.0 * 86_400.0;
     let calls_each = config.liveness.operations as f64 / f64::from(config.clients.max(1));
@@ -174,8 +175,8 @@ pub(crate) fn make_time_for_liveness(config: &mut Config) {
     config.liveness.within = config.liveness.within.max(time_for_liveness(config));
 }
 
-/// Draws the settings of the simulator. The faults that the algorithm tolerates are left for `draw` to add,
-/// because it cannot be asked about a cluster below its minimum size, which the user may have set.
+/// Draws the settings of the simulator. `draw` adds the algorithm's fault tolerance afterwards, because the
+/// algorithm cannot compute it for a cluster below its minimum size, which the user may have set.
 pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Overrides) -> Config {
     let mut draws = Draws::new(seed, Site::Swarm, CLUSTER_KEY, 0);
     let base = Config::new(seed);
@@ -297,7 +298,8 @@ fn draw_fault_timing(config: &mut Config, seed: u64) {
     }
 }
 
-/// Gives some seeds deliveries by priority, which find orders that chance does not (Burckhardt et al. 2010).
+/// Gives some seeds priority-based scheduling of deliveries (PCT, Burckhardt et al. 2010), which finds orders
+/// that random delays do not.
 fn draw_priorities(seed: u64, faults: &[Fault]) -> Option<Priorities> {
     let draws = &mut Draws::new(seed, Site::Swarm, PRIORITIES_KEY, 0);
     // Priorities can delay a packet without a bound, so they are drawn only together with the fault of

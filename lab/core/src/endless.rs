@@ -1,5 +1,5 @@
-//! Ends a run in which messages cause each other without end. Such a run would take as long as its phases
-//! allow, or all memory.
+//! Detects endless message loops, and ends the run. Such a run would otherwise last as long as its phases
+//! allow, or exhaust the memory.
 use std::collections::BTreeMap;
 
 use synod_protocol::{
@@ -16,8 +16,8 @@ const MAX_TO_ITSELF: usize = 10_000;
 /// The limit on packets in flight.
 const MAX_IN_FLIGHT: u64 = 1_000_000;
 
-/// Each request without an answer raises both limits on packets in flight by this number. A backlog of
-/// requests causes many packets, and does come to an end.
+/// Each unanswered request raises both limits on packets in flight by this number, because a backlog of
+/// requests causes many packets without being an endless loop.
 const PACKETS_PER_REQUEST: u64 = 8;
 
 /// Counts the packets in flight, and the length of each chain of messages that a node sends itself.

@@ -177,7 +177,7 @@ pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) ->
     Cluster::new(scope, if A::promise().is_nothing() { None } else { Some(promise) })
 }
 
-/// Returns the violation if these calls break what clients were promised.
+/// Returns the violation if these calls break the algorithm's consistency guarantee.
 fn promise_violation<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
     // The model has no time, so each position in the order of events becomes one millisecond.
     let history: Vec<_> =

@@ -180,8 +180,8 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
     }
 }
 
-/// Says whether the view in this step shows a role. A view is exact even after steps that a trace leaves out,
-/// and events are not.
+/// Returns whether the view in this step shows a role. Such a role is preferred to one inferred from events,
+/// which can be wrong after steps that a trace leaves out.
 fn has_role_in_view(step: &Json) -> bool {
     ["handled", "booted"].into_iter().any(|what| shows_role(&step["what"][what]["view"]))
 }

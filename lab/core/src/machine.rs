@@ -138,7 +138,7 @@ pub const fn listing<A: Replication>() -> Listing {
 /// Implements [`Simulated::deployment`](crate::Simulated::deployment).
 #[doc(hidden)]
 pub fn deployment<N: HostedReplica<Machine: Workload>>() -> Deployment<N> {
-    // Traces show the placeholder as a call, so a read is preferred.
+    // The placeholder request appears in traces as a call, so a read is preferred.
     let placeholder = || {
         let command = [true, false].into_iter().find_map(example_command::<N::Machine>);
         N::request_for(command.expect("a command is a read or a write"))

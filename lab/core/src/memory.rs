@@ -5,7 +5,8 @@ use std::{
     sync::atomic::{AtomicBool, Ordering},
 };
 
-/// A table that grows needs its old and its new size at once, and some searches count only their tables.
+/// A search may use one part in this many of the available memory. A hash table that grows holds its old and
+/// its new allocation at once, and some searches count only their tables.
 const SHARE: u64 = 3;
 
 /// Returns this many GiB, or a third of the tightest limit of the process, its container and the machine if
@@ -59,7 +60,8 @@ fn tightest(read: impl Fn(&Path) -> String) -> Option<u64> {
     let number = |file: &Path, label: &str| -> Option<u64> {
         read(file).lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
     };
-    // These two limits also count what the allocator and the stacks have reserved, and may count the code.
+    // The limits on address space and data size also count what the allocator and the stacks have reserved,
+    // and may count the code. So 256 MiB are set aside, but at least an eighth of the limit is kept.
     let for_the_heap = |limit: u64| limit.saturating_sub(256 << 20).max(limit / 8);
     let mut limits = vec![
         number("/proc/self/limits".as_ref(), "Max address space").map(for_the_heap),

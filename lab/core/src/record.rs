@@ -31,7 +31,7 @@ pub struct RecordOptions<'a> {
     pub spans: bool,
     /// The size limit. `None` records every step.
     pub limit: Option<Limit<'a>>,
-    /// The first run ended in a violation, and this one has to end there too.
+    /// Whether the first run ended in a violation, so that the recorded run must stop at the same step.
     pub is_violated: bool,
 }
 

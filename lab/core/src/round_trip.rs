@@ -10,7 +10,8 @@ use synod_simulator::Config;
 
 use crate::{commands::format_duration, durations, readable};
 
-/// Collects the timers that nodes set after the faults have ended for less than a mean round trip.
+/// Collects the timers that nodes set after the faults have ended, if they are shorter than a mean round
+/// trip.
 pub(crate) struct ShortTimers {
     round_trip: Range<Duration>,
     is_healed: bool,

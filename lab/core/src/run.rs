@@ -114,8 +114,8 @@ pub fn spread_calls(config: &mut Config) {
         config.fault_phase().mul_f64(0.8 * f64::from(config.clients) / config.operations.max(1) as f64);
     // The call itself is allowed 20 ms. A client's pause (`think`) ranges up to twice its mean.
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
-    // After the heal, some calls have to take effect within a given time, which must not pass while clients
-    // think.
+    // After the heal, `operations` calls must succeed within a deadline. The pause is capped so that, with
+    // these calls shared among the clients, the pauses take at most half of that time.
     let LivenessGoal { operations, within } = config.liveness;
     let longest = within.mul_f64(f64::from(config.clients) / (2 * operations.max(1)) as f64);
     config.client.think = Duration::ZERO..think.min(longest).min(Duration::from_secs(10));

@@ -30,7 +30,7 @@ thread_local! {
     static CURRENT: Cell<Option<StepLog>> = const { Cell::new(None) };
 }
 
-/// The number of steps that are inside a subscriber now.
+/// The number of threads that are passing a step to a `tracing` subscriber at this moment.
 static WRITING: AtomicUsize = AtomicUsize::new(0);
 
 /// The observer that emits the steps of one run.

@@ -171,7 +171,7 @@ impl<N: Node> SummaryCollector<N> {
     /// for charts.
     pub(crate) fn finish(mut self, end: Time, series: Series) -> (RunSummary, Box<dyn Summary<N>>) {
         self.lines.series = series;
-        // No step belongs to these lines, and none of them is a moment.
+        // These lines belong to no step. The step number matters only for a line with `is_moment` set.
         let unused_step = 0;
         for line in self.algorithm.left_open() {
             self.lines.push(unused_step, end, line);

@@ -271,7 +271,8 @@ fn rules_that_fired(rules: usize, never_fired: &[usize]) -> GoalCounts {
     tally
 }
 
-/// How many counterexamples are shrunk at most with `keep_going`: the first of each property and place.
+/// The maximum number of counterexamples that are shrunk with `keep_going`. Only the first seed of each
+/// violated property and panic location is shrunk.
 pub(crate) const MAX_REPORTS: usize = 8;
 
 /// The progress of shrinking.

@@ -2,7 +2,8 @@
 //! sometimes a guided search or a run in which a replaced disk boots again.
 //!
 //! In an untimed run, any message may be delayed without bound. Single faults rarely lead to two leaders, or
-//! to a reply that comes a term or a disk too late; these schedules do within thousands of seeds.
+//! to a reply that arrives after the term has changed or a disk was replaced. These schedules reach such
+//! cases within thousands of seeds.
 //!
 //! Each kind of run draws a `Setup` (the cluster and its settings), boots it with an observer of the
 //! invariants, generates actions, and checks the result. A check of liveness appends a fault-free phase, in

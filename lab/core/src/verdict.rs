@@ -41,8 +41,8 @@ pub const TERMINATION: &str = Violation::TERMINATION;
 /// The property that an algorithm violates if one seed makes different runs.
 pub const DETERMINISM: &str = "Determinism";
 
-/// A sweep counts under this name, among its coverage goals, the seeds that served only after their load had
-/// stopped.
+/// The coverage goal under which a sweep counts overloaded seeds: those whose cluster answered its calls
+/// after the heal only once the load had stopped.
 pub const OVERLOADED: &str = "overloaded_after_the_heal";
 
 /// Returns whether the violated property is itself about time. Then no list of actions without times can show
@@ -59,8 +59,8 @@ pub(crate) fn is_liveness_failure(violation: &Violation) -> bool {
     [LIVENESS, TERMINATION, CONVERGENCE, NON_BLOCKING].contains(&&*violation.property)
 }
 
-/// The checker of histories needs far fewer steps for some hundred calls; a history that needs more is left
-/// undecided.
+/// The step limit of the history checker. A history of a few hundred calls needs far fewer steps; one that
+/// needs more is left undecided.
 const CHECKER_STEPS: u64 = 2_000_000;
 
 /// How a run ended, without the types of the algorithm.
@@ -92,8 +92,9 @@ pub(crate) struct CheckedRun {
 }
 
 impl CheckedRun {
-    /// Checks what the observers of a run have not: the clients' history, and liveness. `properties` lists
-    /// all that get a verdict, and `why_not_checked` asks the observers why they skipped one.
+    /// Runs the checks that the observers of a run do not make: the clients' history, and liveness.
+    /// `properties` lists the properties that get a verdict, and `why_not_checked` asks the observers why
+    /// they skipped one.
     pub(crate) fn of<A: Simulated>(
         config: &Config,
         properties: &Properties,
@@ -279,12 +280,13 @@ impl<A: Simulated> UntimedChecker<A> {
         };
 
         if cluster.leaves_nodes_down {
-            // An algorithm that serves no calls without those nodes may still finish what it has begun.
+            // If the nodes that are up are too few to serve calls, no call is made, and only unfinished work
+            // is checked.
             if !serves_with::<A>(cluster.nodes().iter().count(), cluster.size()) {
                 expected.clients = 0;
             }
-            // Replicas that converge keep work for each peer that is down. A sweep restarts all of them
-            // before it asks.
+            // Replicas that converge keep unfinished work for each peer that is down, so neither that work
+            // nor convergence is checked here. A sweep restarts all nodes before it checks them.
             if expected.disagreement.take().is_some() {
                 expected.unsettled = |_| None;
             }

@@ -41,7 +41,7 @@ pub fn walk(
     let diagram_until = |step: usize| replay_to(step, None).map(|replayed| replayed.rows);
 
     let mut step = 0;
-    // After which step each node was shown last, and its state then.
+    // The step at which each node was last printed, and its state then.
     let mut last_printed: BTreeMap<NodeId, (usize, Vec<Field>)> = BTreeMap::new();
     writeln!(out, "{HELP}")?;
     for line in input.lines() {

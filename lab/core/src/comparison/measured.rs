@@ -35,9 +35,9 @@ impl Measured {
     /// Returns the throughput of clients that never pause, and so always have a call under way: the number of
     /// clients, divided by the average time of a call (Little 1961).
     ///
-    /// The number of calls that returned would depend more on where the window begins and ends. A server
-    /// answers all reads that wait for the same confirmation at once, and under load that is most of the
-    /// clients.
+    /// Counting the calls that returned would depend more on where the window begins and ends, because calls
+    /// return in bursts: a server answers all reads that wait for the same confirmation at once, and under
+    /// load those are the reads of most clients.
     pub fn calls_per_second(&self) -> f64 {
         let reads = f64::from(self.reads_percent) / 100.0;
         let took =
@@ -66,7 +66,8 @@ impl Measured {
         ascending.get(rank.max(1) - 1).copied()
     }
 
-    /// Returns the longest time from `crash` on in which none of these calls returned.
+    /// Returns the longest gap between two returns that ends at or after `crash`. The first gap begins at the
+    /// last return before the crash, and the last one ends with the window.
     pub fn longest_gap(&self, moments: &[Time], crash: Duration) -> Duration {
         let crash = Time::ZERO.after(crash);
         let end = Time::ZERO.after(self.window.end);

@@ -280,8 +280,9 @@ impl<A: Conforms> Actions<A> {
         let mut has_written = false;
         for (at, effect) in effects.iter().enumerate() {
             while let Some((_, action)) = actions.next_if(|(begins_at, _)| *begins_at <= at) {
-                // An event may report the record before it, but an action that begins with an output writes
-                // nothing.
+                // An event may report a record that the step has already written, so its action may have
+                // written. An action that begins with an output has not. If the action owns a later record,
+                // `count_record` clears this mark.
                 let writes_nothing = !has_written || effect.is_output();
                 self.push(step_number, id, action).position_if_no_write =
                     writes_nothing.then_some((step_number, at));
@@ -370,6 +371,8 @@ impl<A: Conforms> Actions<A> {
         };
         let was_sent =
             |undoable: &UndoableAction| undoable.position_if_no_write.is_some_and(|at| sent.contains(&at));
+        // Positions are ordered by step and then by effect, so this holds if an output at or after the
+        // action's position has left the node.
         let precedes_a_send = |undoable: &UndoableAction| {
             undoable.position_if_no_write.is_some_and(|at| Some(&at) <= sent.last())
         };

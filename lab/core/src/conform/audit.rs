@@ -180,7 +180,8 @@ impl<A: Conforms> Audit<A> {
         }
     }
 
-    /// A boot counts as a crash too, since a process that is killed does not record that.
+    /// Rolls the disk back to its first `survived` records. A boot calls this too, because a process that is
+    /// killed records no crash.
     fn crashed(&mut self, id: NodeId, survived: u64) -> Result<(), Breach> {
         let disk = self.disks.entry(id).or_default();
         if survived < disk.synced {

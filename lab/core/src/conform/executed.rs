@@ -47,7 +47,7 @@ pub struct Executed {
     state: State,
     /// How many entries each server knows to be committed.
     commit_index: BTreeMap<NodeId, u64>,
-    /// The length of the log when each call was first asked.
+    /// The length of the committed log when each call first reached a server.
     log_length_at_call: BTreeMap<(ClientId, u64), u64>,
 }
 
@@ -183,6 +183,8 @@ impl Executed {
         let mut verdict =
             Err(format!("answers {} with a value, but the call is not a read", format_call(caller)));
         for read in sent_commands.filter(|command| Store::is_read_only(command)) {
+            // The response may be a version committed while the read was open, or else the version that was
+            // current when it began.
             let later_versions = self.state.versions_between(read.key(), min_index, commit_index);
             if later_versions.iter().any(|(_, value)| value == reported) {
                 return Ok(());

@@ -10,7 +10,8 @@ pub(super) struct Synchrony {
     /// The longest time that a message may take, with the sync that it waits for.
     bound: Duration,
     now: Time,
-    /// The messages that have not left, by step and effect, and those that have not arrived.
+    /// The messages that have not left their sender, by step and effect. `in_flight` has those that have left
+    /// but not arrived.
     unsent: BTreeMap<(u64, u32), Envelope>,
     in_flight: BTreeMap<PacketId, Envelope>,
     /// Some harnesses do not record packets. Then nothing is known of messages.

@@ -193,8 +193,8 @@ pub fn algorithm_of(line: &str) -> Result<String, ReplayFileError> {
     }
 }
 
-/// Parses bytes and not a string, as it is done for traces and disks, so that the parser for the messages of
-/// an algorithm is compiled only once.
+/// Parses from bytes instead of a string, as the readers of traces and disks do, so that the parser for an
+/// algorithm's messages is compiled only once.
 fn parse_json<T: DeserializeOwned>(line: &str) -> serde_json::Result<T> {
     serde_json::from_slice(line.as_bytes())
 }
@@ -373,7 +373,8 @@ impl Counterexample {
         }
 
         header.check(subject)?;
-        // A file may still name nodes of the larger cluster that it was found in.
+        // An unedited file may still name nodes of the larger cluster in which the failure was found, so only
+        // an edited file gets this check.
         if edited && let Some(config) = &header.timed {
             check_nodes_exist(config)?;
         }

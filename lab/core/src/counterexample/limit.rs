@@ -1,5 +1,5 @@
-//! Limits shrinking in real time, and reports its progress. The clock decides only how short a counterexample
-//! gets.
+//! Limits the wall-clock time of shrinking, and reports its progress. The limit affects only how short a
+//! counterexample gets.
 use std::{
     cell::Cell,
     rc::Rc,

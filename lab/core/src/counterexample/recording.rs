@@ -64,8 +64,8 @@ impl fmt::Display for Difference {
 
 impl Recording {
     fn of(subject: &Subject, run: &Counterexample) -> Recording {
-        // A run is either a timed simulation or a list of actions. A list is recorded in full, because no
-        // trace hash could stand for its end.
+        // A run is either a timed simulation or a list of actions. A list is recorded in full, because it has
+        // no trace hash from the simulator to cover the steps beyond a limit.
         let limit = if run.needs_timing() { MAX_STEPS } else { usize::MAX };
         let TraceHasher { steps, hash, steps_left, .. } = TraceHasher::of(subject, run, limit);
 

@@ -164,7 +164,8 @@ fn shrink_list<A: Simulated>(
         liars: byzantine::with_mutator::<A>(liars.untimed()),
     };
 
-    // A failed assertion leaves no last step, and is found again while shrinking.
+    // If the replay reports no violation, the recorded one is used. A failed assertion leaves no last step,
+    // and is found again while shrinking.
     let (replayed_violation, ()) = play(&checker, nodes, &actions, ());
     let violation = replayed_violation.or(recorded_violation)?;
     shrink::<A>(
@@ -248,9 +249,9 @@ fn shrink_mixed(subject: &Subject, config: &Config, node_config: &Json, violatio
     found
 }
 
-/// Shrinks a violation of liveness in runs that end at the deadline, which are ten times shorter. Returns
-/// `None` if the result is merely overloaded once it has its overtime back, which is the grace period after
-/// the deadline.
+/// Shrinks a violation of liveness without the overtime, the grace period after the deadline. Such runs are
+/// ten times shorter. Returns `None` if the shrunk run no longer fails once the overtime is restored, because
+/// its cluster was only overloaded.
 fn shrink_without_overtime(
     subject: &Subject,
     config: &Config,
@@ -333,8 +334,8 @@ fn without_last_node(subject: &Subject, config: &Config, settings: &dyn Fn(u32) 
     smaller
 }
 
-/// Tries simpler configurations: without a class of faults, or with fewer nodes, clients and calls. Draws are
-/// keyed, so removing one thing does not change the others.
+/// Tries simpler configurations: without a class of faults, or with fewer nodes, clients and calls. Each
+/// random draw depends on its own key, so removing one part of a run does not shift the draws of the others.
 fn shrink_config(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
     let settings = |size| subject.resized_node_settings(node_config, nodes, size);

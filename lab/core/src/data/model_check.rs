@@ -181,7 +181,8 @@ impl CheckReport {
 
         if let Some(violation) = violation {
             verdicts.violate(violation);
-            // The simulator names the kind of progress that is missing.
+            // The replay in the simulator reports a failed recovery under a specific property, such as
+            // liveness or convergence. `CAN_RECOVER` must then be shown as violated too.
             if self.always.contains(&CAN_RECOVER)
                 && is_liveness_failure(violation)
                 && violation.property != NON_BLOCKING

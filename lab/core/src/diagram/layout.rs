@@ -40,8 +40,8 @@ impl Rows {
             .collect()
     }
 
-    /// Returns the last `max` rows, and the events, faults and answers before them, among which the cause may
-    /// be. A long sequence of timers without records or events is folded to its first and last.
+    /// Returns the last `max` rows, and the earlier events, faults and answers, which may include the cause
+    /// of the failure. A long sequence of timers without records or events is folded to its first and last.
     pub fn last_lines(&self, max: usize) -> Vec<String> {
         let pinned = self.pinned_rows();
         let is_quiet_timer = |index: &usize| {

@@ -94,8 +94,8 @@ impl Unsynced {
         })
     }
 
-    /// Returns the first premature output of each of a few kinds. The very first one may be a harmless
-    /// heartbeat.
+    /// Returns the first premature output of each kind, for up to three kinds. One example would not do,
+    /// because the very first may be a harmless heartbeat.
     pub(crate) fn examples(&self) -> Vec<PrematureOutput<'_>> {
         const MAX_KINDS: usize = 3;
         let mut examples: Vec<PrematureOutput<'_>> = Vec::new();

@@ -34,7 +34,7 @@ const MIXED_KEY: u64 = 1_011;
 /// The settings of this many other seeds are tried.
 const OTHER_SEEDS: usize = 48;
 
-/// A node may change its values in this many boots, and keeps them afterwards.
+/// A node's choice of old or new values is drawn for this many boots. Later boots repeat the last choice.
 const RANDOM_BOOTS: usize = 6;
 
 /// Returns the mixed run for this share of the seeds, unless no setting can differ. `overrides` has the
@@ -63,8 +63,8 @@ pub(crate) fn mixed_run(
 
     // In an isolating run, one node is cut off while all others restart with other values.
     let isolates = draws.chance(0.4) && isolated::is_allowed(base_run, faults, overrides);
-    // The node that is cut off must trust its settings for longer than the others need to replace it, which
-    // takes a large factor.
+    // The node that is cut off must rely on its old timeouts for longer than the others need to replace it,
+    // which takes a large factor.
     let factor = if isolates { 8 } else { one_of(draws, &[2, 4]) };
 
     // The user may have given the new values with `mixed.node.SETTING=VALUE`.
@@ -211,7 +211,7 @@ impl SettingsSearch<'_> {
                 }
                 _ => try_value(&setting, Json::Null),
             })?;
-        // The algorithm has not promised to serve in time with this value.
+        // The algorithm need not meet the liveness deadline with this value.
         skip_liveness_check(&mut config);
         Some(config)
     }
@@ -232,8 +232,8 @@ impl SettingsSearch<'_> {
         // properties.
         let has_same_model = |new: &Json| (mixing_rules.has_same_model)(self.old, new, self.base_run.nodes);
 
-        // A value that is invalid alone may be valid with the others. If it is not, the second candidate
-        // leaves such numbers out.
+        // A scaled value that is invalid alone may be valid once the others are scaled too, so `all_scaled`
+        // is tried first. The fallback, `valid_alone`, leaves such numbers unscaled.
         let mut all_scaled = self.old.clone();
         let mut valid_alone = self.old.clone();
         for (setting, value) in
@@ -266,7 +266,7 @@ impl SettingsSearch<'_> {
                 }
                 self.config_changing_to(new)
             })?;
-        // The algorithm has not promised to serve in time with these values.
+        // The algorithm need not meet the liveness deadline with these values.
         skip_liveness_check(&mut config);
         Some(config)
     }

@@ -131,7 +131,8 @@ pub(crate) fn dead_end<A: Simulated>(
     cluster.leaves_nodes_down = cluster.nodes().iter().count() < scope.nodes as usize;
     let (violation, continuation) = UntimedChecker::<A>::run_liveness_phase(&mut cluster);
     let violation = violation?;
-    // A replay continues by itself only to show a lack of progress, and not to violate safety.
+    // A replay adds the liveness phase by itself only for a violation of progress. If that phase violated
+    // safety, its actions must be part of the counterexample.
     if !crate::verdict::is_about_time(&violation) {
         actions.extend(continuation);
     }

@@ -43,7 +43,7 @@ pub(super) struct Replicas<N: Node> {
 }
 
 struct Replica<N: Node> {
-    /// `None`: the node is down, or today's code does not do what the trace says.
+    /// `None` if the node is down, or if the current code has diverged from the trace.
     node: Option<N>,
     /// The durable state that the node booted from, and the number of records that were applied to build it.
     disk: N::Durable,
@@ -230,7 +230,8 @@ impl<N: Node> Observer<N> for RowCollector<'_, N> {
             (self.on_rows)(self.next_moment, self.renderer.rows(id, node));
             self.next_moment += 1;
         }
-        // An observer can end a run by a violation only.
+        // All moments are rendered, or the run has diverged from the trace. An observer can end a run only by
+        // returning a violation.
         Err(Violation::new("Recording", "no further step is needed"))
     }
 }

@@ -67,7 +67,7 @@ impl<M: StateMachine> MachineChecks<M> {
         step: &Step<'_, N>,
         nodes: Nodes<'_, N>,
     ) -> Result<(), Violation> {
-        // A node has stopped for good. The other nodes' states are then checked without sampling.
+        // A node has failed permanently. The other nodes' states are then checked without sampling.
         if let StepKind::Ended { .. } = step.what {
             return nodes.iter().try_for_each(|(_, node)| self.check_recoverable(node.machine()));
         }
@@ -173,7 +173,8 @@ fn check_restore<M: StateMachine>(state: &M) -> Result<(), String> {
     Ok(())
 }
 
-/// Real nodes call `write_snapshot` only for a state of more than 1 MiB, which no short run has.
+/// Checks that `write_snapshot` agrees with `snapshot`. Real nodes call `write_snapshot` only for a state of
+/// more than 1 MiB, which no short run reaches.
 fn check_write_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
     struct Written<'a, M>(&'a M);
     impl<M: StateMachine> Serialize for Written<'_, M> {

@@ -63,7 +63,8 @@ impl<N: HostedReplica<Machine: Workload>> Observer<N> for ApplicationInvariants 
         let invariants = N::Machine::INVARIANTS;
         let Place::Node(id) = step.place else { return Ok(()) };
         let Some(node) = nodes.get(id) else { return Ok(()) };
-        // A state that is still arriving in pieces has no position, and need not keep the rules.
+        // A replica whose state is still arriving in chunks has no log position, and its partial state need
+        // not satisfy the invariants.
         let Some(position) = node.progress().position else { return Ok(()) };
         if invariants.is_empty() || self.checked.insert(id, position) == Some(position) {
             return Ok(());

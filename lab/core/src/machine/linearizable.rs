@@ -13,7 +13,7 @@ use synod_protocol::{ClientCall, StateMachine, compat, replica::Replica, weight 
 use super::checks::quoted;
 use crate::{Promise, promise::Judged, readable};
 
-/// Each step copies the state, so the search gives up sooner than one over a register.
+/// The step limit of the search. Each step copies the state, so the limit is lower than that for a register.
 const MAX_STEPS: u64 = 200_000;
 
 /// Returns the consistency guarantee that is checked after each run: one copy of the machine, given the
@@ -65,7 +65,7 @@ fn check_history<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
 /// Adapts a state machine to the linearizability checker.
 struct SequentialSpec<M> {
     /// Describes the first panic of `apply`. The search tries only orders that a cluster could have chosen
-    /// too.
+    /// too, so such a panic is a real bug of the machine.
     panic: OnceLock<String>,
     machine: PhantomData<M>,
 }

@@ -28,8 +28,8 @@ pub type WriteFirstRecords = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, 
 /// its puts to `write_records`. `log_position` tells an operator how far the old log went, as in
 /// `term 3, entry 120`.
 pub fn salvaged(store: &Store, log_position: String, write_records: WriteFirstRecords) -> SalvagedData {
-    // A store that was written by a version without names may exceed the size limit. Named puts would then be
-    // refused, so it is restored with plain ones.
+    // A store that was written by a version without key names may exceed the size limit. Named puts would
+    // then be refused, so such a store is restored with plain puts.
     let snapshot = store.snapshot();
     let keeps_names = store.bytes() <= Store::MAX_BYTES;
     let mut digest = Digest::new(0);

@@ -47,7 +47,8 @@ pub fn without_effect(
     configure: &Configure<'_>,
 ) -> Vec<Override> {
     let mut candidates: Vec<&Override> = Vec::new();
-    // A scenario may fix the load at its default, so that the seeds of a sweep draw no other.
+    // A scenario's `load.*` settings are skipped: one may repeat the default only to keep the seeds of a
+    // sweep from drawing another value.
     let of_scenario = scenario
         .into_iter()
         .flat_map(|scenario| &scenario.knobs)

@@ -90,7 +90,7 @@ impl<A: Simulated> Drop for TypedCluster<A> {
 impl<N: Node> Observer<N> for Recorder<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         if append_step(&mut self.trace, step, step.fault_event(nodes).as_deref()).is_err() {
-            // The broken line must end, so that the reader reports it.
+            // Ending the incomplete line lets the reader of the trace report it as invalid.
             self.trace.push(b'\n');
         }
 

@@ -77,8 +77,8 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
     for executed in 0..=schedule.len() {
         for Undelivered { address, input, sent_at } in &mut undelivered {
             if cluster.input_in_flight(address) != Some(input) {
-                // The message that was in flight before was an equal one, which has arrived. This one is sent
-                // later.
+                // The message is not in flight now. If an equal one was in flight before, that one has
+                // arrived or was dropped, and the undelivered one is sent later.
                 *sent_at = None;
             } else if sent_at.is_none() {
                 // A replay file selects a message by age instead: `older` counts the newer ones of its kind

@@ -107,7 +107,7 @@ struct Losses {
 impl<N: Node> Observer<N> for PrefixRecorder<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         if step.number >= self.steps {
-            // An observer can end a run by a violation only.
+            // The prefix is complete. An observer can end a run only by returning a violation.
             return Err(Violation::new("Recording", "no further step is needed"));
         }
         self.extractor.observe(step, nodes)?;
@@ -133,7 +133,8 @@ impl<N: Node> Observer<N> for PrefixRecorder<N> {
                     in_flight.insert(*packet, address);
                 }
             }
-            // The duplicate of a lost message may still arrive.
+            // A duplicated packet is no longer tracked, so its loss adds no `Drop`: its copy may still
+            // arrive.
             StepKind::Duplicated { packet, .. } => {
                 in_flight.remove(packet);
             }

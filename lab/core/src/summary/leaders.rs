@@ -45,14 +45,14 @@ enum ElectionRole {
 }
 
 impl Leaders {
-    /// Sees each step before its events. A node that restarts is neither a candidate nor a leader.
+    /// Observes each step before its events. A node that restarts is neither a candidate nor a leader.
     pub fn watch<N: Node>(&mut self, step: &Step<'_, N>) {
         if let (Place::Node(node), StepKind::Booted { .. }) = (step.place, &step.what) {
             self.roles.remove(&node);
         }
     }
 
-    /// Takes the note of an event. If the role of the node changes, this returns the one that it had.
+    /// Updates the node's role from the note of an event. If the role changes, this returns the previous one.
     fn update_role(&mut self, at: Time, node: NodeId, note: &Note) -> Option<ElectionRole> {
         match note.role.as_ref()? {
             // The node asks for votes in a term, and so becomes a candidate.

@@ -44,7 +44,7 @@ impl<R: Clone> Waits<R> {
     pub fn watch<N: Node<Request = R>>(&mut self, step: &Step<'_, N>) {
         self.now = step.at;
         match &step.what {
-            // A client that tries again still waits for the same answer.
+            // A retry belongs to the call that is already open, so it does not restart the wait.
             StepKind::Called { caller, request, .. } if !self.is_open(*caller) => {
                 let request = R::clone(request);
                 let call = Call { number: caller.number, since: step.at, request, leader_change: None };

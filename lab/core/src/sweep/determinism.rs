@@ -40,6 +40,6 @@ pub(super) fn counterexample_of(subject: &Subject, config: &Config, node_config:
         return None;
     }
     let counterexample = Counterexample::timed(config.clone(), node_config.clone(), violation(subject));
-    // A run that does not repeat cannot be shrunk.
+    // A nondeterministic run cannot be shrunk.
     Some(Found { counterexample, before: None, effort: Default::default() })
 }

@@ -28,7 +28,8 @@ impl Options {
     /// seed has none.
     #[doc(hidden)]
     pub fn mixed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
-        // A user who chooses the faults does not expect this further one.
+        // A user who restricts the faults or gives a scenario gets no mixed runs unless a setting asks for
+        // them.
         let has_all_faults = self.overrides.scenario.is_none()
             && subject.faults.iter().all(|fault| self.faults.contains(fault));
         let default_share = if has_all_faults || asks_for_mixing(timed) { DEFAULT_SHARE } else { 0.0 };
@@ -102,7 +103,7 @@ impl Options {
             }
         }
 
-        // A setting also changes with one that contains it.
+        // A setting also counts as changed if a structure that contains it has changed.
         let declared = (subject.table().mixing.declared)();
         all.retain(|setting| {
             declared.may_change(setting) == Some(true)

@@ -32,6 +32,8 @@ impl Seeds {
     pub fn of(self, shard: Option<Shard>) -> impl Iterator<Item = u64> + Clone {
         let Shard { index, of } = shard.unwrap_or(Shard { index: 0, of: 1 });
         let remainder = self.from % of;
+        // This is the distance from `from` to the shard's first seed: `index - remainder` modulo `of`,
+        // without an underflow.
         let ahead = if index >= remainder { index - remainder } else { of - (remainder - index) };
         // A sum that overflows is outside the range.
         let first = self.from.checked_add(ahead);

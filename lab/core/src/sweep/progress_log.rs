@@ -11,8 +11,8 @@ use std::{
 use super::{Progress, SearchMonitor, tally::Violated};
 use crate::styles::grouped;
 
-/// A short sweep prints nothing. After the first line, the pauses double up to a limit, so that the log of a
-/// night stays small.
+/// A short sweep prints nothing. After the first line, the pauses double up to a limit, so that the log of an
+/// overnight sweep stays small.
 const FIRST_AFTER: Duration = Duration::from_secs(10);
 const MAX_PAUSE: Duration = Duration::from_secs(60);
 

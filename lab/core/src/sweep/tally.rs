@@ -212,7 +212,8 @@ impl Tally {
         }
     }
 
-    /// Files of earlier versions do not say which seed reached what.
+    /// Returns whether each reached goal has its first seed. Reports of earlier versions do not record those
+    /// seeds.
     fn knows_first_seeds(&self) -> bool {
         self.sometimes.reached().all(|(name, _)| self.first_seeds.contains_key(name))
     }

@@ -40,7 +40,8 @@ impl Options {
         notes
     }
 
-    /// Tells a user who has asked for old disks what the sweep makes of that.
+    /// Returns a note for a user who has set the share of runs with an old disk: why none boots, or that they
+    /// are made although the other untimed runs are skipped.
     fn old_disk_note(&self, subject: &Subject) -> Option<String> {
         let (name, value) = self.overrides.set.iter().rfind(|(name, _)| name == Config::OLD_DISK_SHARE)?;
 
@@ -102,7 +103,7 @@ impl Options {
     #[doc(hidden)]
     pub fn untimed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
         let only_old_disk = self.why_untimed_runs_are_skipped(subject).is_some();
-        // No timed run has an old disk, so a user who asks for one gets the untimed run that has.
+        // Only an untimed run can boot an old disk, so that run is still made if the user has asked for it.
         if only_old_disk && timed.extra().old_disk_share.is_none() {
             return None;
         }

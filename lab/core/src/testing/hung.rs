@@ -1,9 +1,9 @@
 //! Detects a sweep that hangs because a handler never returns.
 //!
-//! Limits such as that on steps end all other endless runs, but a handler that loops cannot be stopped from
+//! Other endless runs end at a limit, such as that on steps, but a handler that loops cannot be stopped from
 //! outside. The sweep therefore runs on its own threads; if no seed ends for a minute, the test abandons them
-//! and fails. Only here does the wall clock matter: it decides whether there is a verdict, but never which
-//! one.
+//! and fails. This timeout is the only way in which the wall clock affects the result: it can keep a sweep
+//! from finishing, but cannot change the verdict of a seed.
 use std::{
     panic::resume_unwind,
     sync::{
@@ -30,8 +30,8 @@ use crate::{
     },
 };
 
-/// The interval between two polls for progress. Counting polls means that a suspended process misses only
-/// one.
+/// The interval between two polls for progress. The timeout counts polls instead of elapsed time, so a long
+/// suspension of the process costs only one poll.
 pub(super) const DEFAULT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The sweep counts as hung after this many polls without progress. A seed takes a few milliseconds.

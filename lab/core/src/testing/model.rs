@@ -55,7 +55,8 @@ impl<A: Simulated> ModelCheck<A> {
         }
         let mut model = model.with_reachable_goals(&required);
 
-        // Recovery is tried only in such states, so a model without them must not pass.
+        // Recovery is tried only from quiescent states. These goals fail a model that never reaches one, in
+        // which the check would be vacuous.
         let size = self.scope.nodes as usize;
         if self.recovery.is_some() {
             model = model.with_sometimes("a state is quiescent with all nodes up", move |cluster| {

@@ -95,7 +95,7 @@ const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own no
 /// Two mixed runs in five have other faults and clients: the leader (without `HAS_LEADER`, any node) is cut
 /// off, while all others restart with other values. These runs check only safety too. They need crashes and
 /// partitions among the faults, and are not made with a scenario, or with settings other than `nodes`,
-/// `node.*`, `mixed.*`, `liars.*` and `search.*`.
+/// `node.*`, `mixed.*`, `liars.*`, `search.*` and `old_disk.*`.
 ///
 /// A mixed run ignores `require.*`, and does not count in the summary's totals.
 #[derive(Clone, Debug)]
@@ -257,11 +257,11 @@ impl Sweep {
     /// # Errors
     /// Returns the report of the failure, with the command that repeats it.
     pub fn run(&self, seeds: Range<u64>) -> Result<(), String> {
-        // An algorithm that is not deterministic fails in another way each time, so this comes first.
+        // A nondeterministic algorithm fails differently each time, so that check comes first.
         self.check_determinism(seeds.start)?;
         let saved = self.test.saved_failures().iter().try_for_each(|saved| self.replay_saved_failure(saved));
         if self.keep_going {
-            // A failure that was kept must not hide the others.
+            // The seeds run even if a saved failure still fails, so that it does not hide other failures.
             return self.seeds(seeds).and(saved);
         }
         saved?;
@@ -473,8 +473,8 @@ impl Sweep {
         )
     }
 
-    /// Shows a violation before it is shrunk, past the test harness. This is for a caller that will fail its
-    /// test with the report.
+    /// Prints a violation before it is shrunk, bypassing the test harness's output capture. This is for a
+    /// caller that will fail its test with the report.
     #[doc(hidden)]
     #[must_use]
     pub fn showing_violations_at_once(self) -> Sweep {

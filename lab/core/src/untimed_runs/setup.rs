@@ -74,8 +74,8 @@ impl<A: Simulated> Setup<A> {
         if draws.chance(0.5) { Setup { load: Load::new(A::request), ..self } } else { self }
     }
 
-    /// Runs that lose disks mostly get five nodes, because only then can a majority know nothing of two lost
-    /// disks.
+    /// Draws the setup of a run with late replies. Runs that lose disks mostly get five nodes, because only
+    /// then can a majority be unaware of two lost disks.
     pub(super) fn for_late_replies(timed_config: &Config, draws: &mut Draws) -> Self {
         let loses_disks = Self::may_lose_disks(timed_config) && draws.chance(0.5);
         let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 };
@@ -112,8 +112,9 @@ impl<A: Simulated> Setup<A> {
         A::FAULTS.contains(&Fault::Wipe) && timed_config.liars.plan.untimed().is_empty()
     }
 
-    /// Byzantine nodes are planned for one cluster, so a seed that has them keeps its size. So does one whose
-    /// size the user has set.
+    /// Draws the workload and the node settings. A seed with Byzantine nodes ignores `nodes` and keeps the
+    /// size of its timed run, because their plan is made for that size. So does a seed whose size the user
+    /// has set.
     fn new(
         timed_config: &Config,
         nodes: u32,

@@ -147,8 +147,8 @@ impl Properties {
             Liveness::TooFewLeft { ended: permanently_failed_nodes } => {
                 (Some(too_few_left(*permanently_failed_nodes)), None)
             }
-            // The cluster has served, but a run that ends early does not show that it finishes what it had
-            // begun.
+            // The cluster has answered calls, but a run that ends early does not show that the nodes finish
+            // their pending work.
             Liveness::Live { .. } => (why_ended_early, None),
             Liveness::Stuck { .. } => (None, Some(LIVENESS)),
             // The nodes serve new calls, but one of them has not finished its earlier work.

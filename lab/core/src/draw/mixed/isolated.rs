@@ -52,7 +52,7 @@ pub(super) fn run(
     // Some runs are stretched, for algorithms whose timeouts are seconds.
     let stretch = one_of(draws, &[1, 1, 1, 5]);
     let ms = |millis: u64| MS(millis * stretch);
-    // Some of these clients still call the node that is cut off when others have moved on.
+    // With this many clients, some still call the node that is cut off while others call the remaining nodes.
     config.clients = 8;
     config.client.think = ms(0)..ms(400);
     let attempt_timeout = ms(100);

@@ -91,7 +91,7 @@ impl Subject {
     }
 
     /// Makes a timed run, and shrinks its list of actions. The result may also say that nothing is violated,
-    /// or not without the times.
+    /// or that the violation depends on timing.
     pub(crate) fn shrink_timed_run(&self, config: &Config, settings: &Json) -> Shrunk {
         (self.shrink_run)(config, settings)
     }
