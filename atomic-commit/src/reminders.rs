@@ -4,7 +4,7 @@
 //! decisions that it misses pile up. Retransmitting them all would make the number of messages quadratic in
 //! the downtime. So an unresponsive participant is sent only the earliest decision that it lacks, and the
 //! others are held back. Each acknowledgement from it then releases two more, as in TCP's slow start, so it
-//! soon has them all, and, unless messages are lost, each held-back decision is resent only once.
+//! soon has them all, and, unless messages are lost or late, each held-back decision is resent only once.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,

@@ -60,7 +60,7 @@ pub enum ChainEvent {
         index: Index,
     },
     /// The server deduplicated a call. It repeated the result if that was the client's latest committed call,
-    /// and otherwise dropped the duplicate.
+    /// and otherwise dropped the duplicate. A call that is still under way gets its answer later.
     SawCallAgain {
         /// The client that made the call.
         client: ClientId,

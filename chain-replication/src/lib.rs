@@ -3,7 +3,7 @@
 //! Updates enter at the head and are answered by the tail; reads are answered by the tail (van Renesse &
 //! Schneider, OSDI 2004), or by every server (CRAQ, Terrace & Freedman, USENIX ATC 2009). Every answered
 //! update is on every server of the chain, so one surviving server is enough to recover. Answers are
-//! linearizable, and each call takes effect once.
+//! linearizable, except for reads in CRAQ's eventual mode, and each call takes effect once.
 //!
 //! ```
 //! use synod_chain_replication::{

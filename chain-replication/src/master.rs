@@ -463,7 +463,8 @@ impl<S: StateMachine> Master<S> for Chain<S> {
     }
 
     /// Confirms the epoch if it is the latest now. This keeps promise 3 of the module's list: a single master
-    /// knows every decision, so it need not ask any other node.
+    /// knows every decision, so it need not ask any other node. The epoch was thus still the latest after the
+    /// request was sent, which is all that the server's reads need.
     ///
     /// Spec: ChainReplication!Confirm, Craq!Confirm
     fn confirm(&mut self, server: NodeId, epoch: Epoch, round: Round, out: &mut Effects<Self>) {

@@ -49,7 +49,7 @@ pub(crate) struct Transfer<S: StateMachine> {
     /// The piece that awaits its receipt.
     piece: Arc<StatePiece<S>>,
     /// The cursor at which each piece starts: the last command and the last client before it. There is one
-    /// for each piece that was built so far, and one for the next.
+    /// for each piece that was built so far, and one for the next, unless the last piece was built.
     starts: Vec<(Option<S::Command>, Option<ClientId>)>,
 }
 

@@ -12,9 +12,9 @@
 //!
 //! A tail answers updates without asking the master, even if its epoch has ended without its knowledge. This
 //! is safe because its predecessors logged these updates before forwarding them in the same epoch. Every
-//! server of a later chain is one of these servers, or got its state from one, so every later chain has the
-//! updates that an old tail answers. Only a joining server may lack them, which is why the old tail hands
-//! over (`reconfigure`).
+//! server of a later chain is that tail or one of its predecessors, or got its state from one of them, so
+//! every later chain has the updates that an old tail answers. Only a joining server may lack them, which is
+//! why the old tail hands over (`reconfigure`).
 use alloc::{sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId, Seen, StateMachine};

@@ -153,8 +153,8 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
         let mut joined = self.join_keys_of(other, seen, seen_by_other);
         joined.sort_unstable();
 
-        // The keys that the other side lacks are joined with an empty store, which drops the dots that it has
-        // seen and removed. Without an index, every store must be visited.
+        // The keys that the other side lacks are joined with an empty store, which drops the dots that the
+        // other side has seen and removed. Without an index, every store must be visited.
         let mut rest: Vec<u32> = if self.index.is_empty() {
             (0..self.stores.len() as u32).collect()
         } else {

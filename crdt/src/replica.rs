@@ -325,8 +325,8 @@ impl<T: Document> Replica<T> {
                 self.join_own(dot, delta, out);
             }
             Exchange::Operations(operations) => {
-                // This fails if the update's dot is already in use, which means that another replica has the
-                // same ID.
+                // This fails if the update's dot is already in use: another replica has the same ID, or this
+                // one has lost its state.
                 let update = operations.buffer.send(own, delta)?;
                 out.note(CrdtEvent::Changed { update: dot.counter });
                 self.deliver_own(&update, out);

@@ -17,9 +17,8 @@ pub(crate) struct Properties {
     pub(crate) always: Vec<&'static str>,
     /// The coverage goals, each with its bit in a state's `reached_goals`.
     pub(crate) sometimes: Vec<(&'static str, u64)>,
-    /// Pairs of goal bits and the fingerprint of a state that a step reaching those goals leads to.
-    /// stateright checks a state only on its first visit, which may be by a step that does not reach the
-    /// goal.
+    /// For some steps that reach goals: the bits of those goals, and the fingerprint of the state after the
+    /// step. stateright checks a state only on its first visit, which may be by a step that reaches no goal.
     #[cfg_attr(not(feature = "stateright"), expect(dead_code))]
     pub(crate) witnesses: Vec<(u64, u64)>,
 }

@@ -125,7 +125,7 @@ impl<S: StateMachine> Server<S> {
     }
 
     /// Stores the configured pledge length if it has changed. A shorter length is stored only once it covers
-    /// the remaining time of earlier pledges, because a restart waits only for the stored length.
+    /// the remaining time of earlier pledges, because a restart relies on the stored length.
     pub(crate) fn store_pledge(&mut self, out: &mut Effects<Self>) {
         let Some(until) = self.pledge.until else { return };
         let length = self.pledge_length();

@@ -157,8 +157,8 @@ impl<S: StateMachine> Server<S> {
                 }
             }
             _ => {
-                // This is the first `Join` of the disk. The old disk's progress is void, so probing starts
-                // over.
+                // This leader has not begun to admit the disk yet. The old disk's progress is void, so
+                // probing starts over.
                 let floor = last_index.next();
                 out.note(RaftEvent::BeganAdmission { term, server: from, floor });
                 progress.match_index = Index::ZERO;

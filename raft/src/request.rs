@@ -76,7 +76,8 @@ pub enum Denial {
     NotAVoter(NodeId),
     /// This successor did not take over in time.
     TransferTimedOut(NodeId),
-    /// The session has expired, and no client with an id up to `up_to` can open one any more.
+    /// The client's session has expired, or it never had one. No client with an id up to `up_to` can open a
+    /// session any more.
     SessionExpired {
         /// Continue as a new client, with an id above this one.
         up_to: ClientId,

@@ -121,7 +121,8 @@ impl Engine<'_> {
     /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration
     /// must have allowed that.
     fn end_if_too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
-        // Failed nodes are chosen last, so one is among the healed only if too few others are left.
+        // `choose_healed_nodes` takes a failed node only if too few intact ones are left. A chosen node may
+        // also fail later, when its boot finds the disk damaged.
         let lacks_quorum = healed.iter().any(|id| self.servers[node_index(*id)].has_failed_for_good);
         if lacks_quorum {
             let failed_nodes = self.servers.iter().filter(|server| server.has_failed_for_good).count() as u32;

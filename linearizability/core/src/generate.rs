@@ -159,7 +159,8 @@ pub fn operations(data_type: DataType, values: u64) -> impl FnMut(u64, &mut Rand
 /// twice. The strings that it appends to a key can be split again.
 pub fn unique_operations(data_type: DataType) -> impl FnMut(u64, &mut Random) -> Op {
     move |number, random| {
-        // Scramble the priorities: if they grew with time, the priority queue would behave as a FIFO queue.
+        // The priorities wrap around every 1,000 operations. If they only grew with time, the priority queue
+        // would behave as a FIFO queue.
         let fresh = match data_type {
             DataType::PriorityQueue => (number % 1000) << 31 | number,
             _ => number,

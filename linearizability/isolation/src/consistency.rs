@@ -159,8 +159,8 @@ pub fn check_consistency(history: &History, model: Consistency, options: &Option
 }
 
 /// Judges a history that is known not to be linearizable by each weaker model, the stronger ones first. A
-/// model is not checked if a stronger one holds, and a model that reaches a bound is violated if a weaker one
-/// is.
+/// model holds without a check if one that implies it holds. A model that reaches a bound is violated if one
+/// that it implies is.
 ///
 /// Each model may take [`Options::steps`], and all of them together [`Options::timeout`].
 pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, Judgement)> {

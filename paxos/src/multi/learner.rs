@@ -117,8 +117,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// longer leads, because the call took effect.
     ///
     /// After a restart, or when a hole was filled, millions of slots may be due. A timer of zero length
-    /// executes the next batch, so that the server handles messages in between. One step executes at least a
-    /// whole window, so a leader never defers any.
+    /// executes the next batch, so that the server handles messages in between. A batch has room for a whole
+    /// window, so a leader never defers any.
     pub(crate) fn execute_piece(&mut self, out: &mut Effects<Self>) {
         let piece = self.config.window.max(self.config.max_slots_per_message);
         let mut executed = self.executed;

@@ -54,8 +54,8 @@ impl Reconfiguration {
 pub enum Response<O> {
     /// The state machine's result for a command.
     Output(O),
-    /// The members decide the slots from `from` on. The former acceptors are needed until a new member has
-    /// executed all slots before `from`, because only they know the values chosen there.
+    /// The members decide the slots from `from` on. The former acceptors are needed until one of the members
+    /// has executed all slots before `from`, because only they know the values chosen there.
     Reconfigured {
         /// The number of the new configuration.
         epoch: u64,

@@ -12,8 +12,9 @@
 //! leader that may propose for slot j has executed slot j − α, and knows the acceptors of j from the log
 //! alone.
 //!
-//! The leader replicates to all servers of the address book. So a new acceptor already has the log, and a
-//! removed one still learns of its removal. Only the acceptors of a slot's configuration count for it.
+//! The leader replicates to all servers of the address book. So a new acceptor is normally up to date
+//! already, and a removed one still learns of its removal. Only the acceptors of a slot's configuration count
+//! for it.
 //!
 //! Raft's joint consensus needs majorities of both memberships for a while, and counts an entry as soon as it
 //! is in a log. In Paxos a value counts when it is chosen and executed, so the log can say who decides later

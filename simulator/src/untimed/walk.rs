@@ -191,7 +191,7 @@ impl Walk<'_> {
         if self.draws.chance(self.style.isolate_leader) {
             // The preferred targets of faults are usually the leaders.
             let leader = self.draws.pick(&self.cluster.preferred_targets()).copied();
-            // The leader sorts last, so the truncation below leaves it outside `side`.
+            // The leader sorts last, so it ends up outside `side` unless the truncation keeps every node.
             side.sort_by_key(|id| Some(*id) == leader);
         }
         let any_size = 1 + self.draws.below(side.len() as u64) as usize;

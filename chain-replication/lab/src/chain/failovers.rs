@@ -42,8 +42,8 @@ impl Failovers {
             StepKind::Booted { .. } if let Some((_, until)) = self.downtimes.get_mut(&node) => {
                 *until = Some(step.at)
             }
-            // No event reports the first configuration, which comes from the settings, so it is rebuilt from
-            // the servers' roles at boot.
+            // If the servers take the first configuration from their settings, no event reports it. So it is
+            // rebuilt from their roles at boot.
             StepKind::Booted { view, .. } if view.role != RoleName::Outside => {
                 self.chain.insert(if view.role == RoleName::Head { 0 } else { self.chain.len() }, node);
             }

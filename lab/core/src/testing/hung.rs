@@ -2,8 +2,8 @@
 //!
 //! Other endless runs end at a limit, such as that on steps, but a handler that loops cannot be stopped from
 //! outside. The sweep therefore runs on its own threads; if no seed ends for a minute, the test abandons them
-//! and fails. This timeout is the only way in which the wall clock affects the result: it can keep a sweep
-//! from finishing, but cannot change the verdict of a seed.
+//! and fails. This wall-clock timeout can keep a sweep from finishing, but cannot change the verdict of a
+//! seed.
 use std::{
     panic::resume_unwind,
     sync::{

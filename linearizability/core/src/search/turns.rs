@@ -6,7 +6,8 @@
 //! histories, and the first search to finish decides.
 //!
 //! Within a turn, objects and searches are spread over the cores. The searches are independent of each other.
-//! If both searches of an object finish in the same turn, the result of the first one is used.
+//! If both searches of an object finish in the same turn, the rival's result is discarded, even if it came
+//! sooner.
 use std::{
     sync::{
         Mutex,

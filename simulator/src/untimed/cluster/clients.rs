@@ -40,9 +40,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.send_attempt(name, via, arrives_at_once);
     }
 
-    /// Returns an unused id for the client with this name. The id equals the name modulo the number of nodes,
-    /// because some algorithms assign each client to a node by its id, and a replaced client should keep its
-    /// node.
+    /// Returns an unused id for the client with this name. The id and the name have the same remainder modulo
+    /// the number of nodes, because some algorithms assign each client to a node by its id, and a replaced
+    /// client should keep its node.
     fn free_id(&self, name: ClientId) -> ClientId {
         let is_free = |id: &u32| self.names.get(&ClientId(*id)).is_none();
         (name.0..=u32::MAX).step_by(self.size().max(1)).find(is_free).map_or(name, ClientId)

@@ -4,7 +4,8 @@
 //! configuration once, and prunes by these rules:
 //!
 //! * A read-only operation that is next for its client and possible now is applied at once: moving it here
-//!   from later in an order keeps that order valid.
+//!   from later in an order keeps that order valid. *Read-only* means that it leaves every state unchanged in
+//!   which it is possible, and not only the current one.
 //! * Where the write of each read is known, an operation waits for all that [`saturate`](super::saturate)
 //!   puts before it, and a write waits for the readers of the value that it overwrites.
 //! * If real time counts, an operation waits for all that returned before it was called.
