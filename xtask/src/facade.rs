@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::command::{root, target};
 
-const MAX_ITEMS: usize = 146;
+const MAX_ITEMS: usize = 158;
 const PATHS: &str = "synod/tests/it/paths.rs";
 
 /// Reads the output of `cargo doc`.

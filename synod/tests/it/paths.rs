@@ -12,7 +12,7 @@ use synod::{
     machine::Listing,
     measure::Row,
     meter::Readings,
-    model_check::{BudgetError, Cluster, Search},
+    model_check::{BudgetError, Cluster, Packet, Search},
     promise::History as _,
     protocol::{
         Borrowed, Calls, Choice, Image, Keys, Renamed, Seen,
