@@ -69,7 +69,7 @@ pub struct Configurations {
     /// The least number of servers in a chain that answers.
     pub least: usize,
     /// The name of each server's latest known disk, where servers may lose their disks. A name is a counter.
-    /// Its type is `Time` because version 0.1.0 used clock readings as names.
+    /// The counter has the type `Time`, because an earlier release named disks by clock readings.
     pub disks: BTreeMap<NodeId, Time>,
 }
 

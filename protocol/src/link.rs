@@ -2,8 +2,8 @@
 //!
 //! A [`Link`] is one node's end of its channels to and from all others. The sender numbers each message,
 //! persists it, and retransmits it until it is acknowledged. The receiver keeps arriving messages in memory.
-//! It writes a record and acknowledges a message only when that is [taken](Link::take), so its crash cannot
-//! lose a message that the sender has already discarded.
+//! The receiver records and acknowledges a message only when the message is [taken](Link::take), so a crash
+//! cannot lose one that the sender has already discarded.
 //!
 //! | guarantee | reason |
 //! |---|---|

@@ -59,9 +59,9 @@ pub trait Model {
 
     /// Returns whether `op`, with this output, leaves **every** state unchanged in which it is possible.
     ///
-    /// It is not enough that it changes nothing in some state. A write of 3 to a register that holds 3 is not
-    /// read-only: a linearization may need it later, when the register holds another value. Returning `true`
-    /// for such an operation makes the checker unsound.
+    /// An operation that leaves only some states unchanged does not qualify. A write of 3 to a register that
+    /// holds 3 is not read-only: a linearization may need it later, when the register holds another value.
+    /// Returning `true` for such an operation makes the checker unsound.
     fn is_read_only(&self, op: &Self::Op, output: Option<&Self::Output>) -> bool {
         let _ = (op, output);
         false

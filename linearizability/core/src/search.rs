@@ -11,7 +11,7 @@
 //!
 //! 1. *Eager reads.* An open operation that is possible now, and leaves every state unchanged in which it is
 //!    possible, is linearized at once: wherever a linearization has it later, it can be moved to here.
-//!    It is not enough that it changes nothing in the *current* state.
+//!    An operation that leaves only the *current* state unchanged does not qualify.
 //! 2. *Symmetry.* Among open operations of one class only the one with the earliest *return* is tried: in a
 //!    linearization that takes another one first, the two can be exchanged. The earliest *call* will not do.
 //!

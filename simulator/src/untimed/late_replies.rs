@@ -3,7 +3,7 @@
 //!
 //! A node that counts such a stale reply for its new request has a bug, which random delays hardly ever
 //! expose: the reply has to outlast restarts, lost disks or elections, and then arrive within one round trip.
-//! So a run has one to three *episodes*, each about one node, the asker:
+//! To force that order, a run has one to three *episodes*, each about one node, the asker:
 //!
 //! 1. **Ask.** A timer, a client or a restart makes the asker send something. One round of its messages
 //!    reaches only some nodes. Copies of these requests, and the replies to them, are *held*. Everything else

@@ -41,7 +41,7 @@ pub(super) fn shrink<'a>(
     let mut cut = Cut { history, object, since: 0, kept: core, effort };
 
     // Only reads can be removed from a counter or a bank, and without them the search has even more to try.
-    // So give up if even the whole core cannot be refuted within the budget.
+    // Shrinking therefore gives up if even the whole core cannot be refuted within the budget.
     let is_sum = matches!(history.data_type(), DataType::Counter | DataType::Bank);
     if is_sum && cut.kept.len() > MANY && !cut.is_refuted(0, &cut.kept.clone()) {
         return cut;
