@@ -96,6 +96,8 @@ pub use durable::{Durable, Garbage, Stable};
 mod node;
 pub use node::{Event, Message, Node};
 pub mod macros;
+#[doc(hidden)]
+pub mod view_summary;
 
 pub mod note;
 pub use note::Note;

@@ -188,12 +188,15 @@ pub trait Node: Value + Sized {
     /// - A node uses the new connection from the step of its notice or boot on. It handles messages of the
     ///   new connection only after that step, and messages of the old one only before.
     ///
-    /// Rule 5 still holds for messages that a node sends to itself, and for clients. The simulator provides
-    /// such links; the model checker and real nodes refuse an algorithm that asks for them.
+    /// Rule 5 still holds for messages that a node sends to itself, and for clients. The simulator and the
+    /// model checker provide such links; real nodes refuse an algorithm that asks for them.
     ///
     /// In the simulator, a crash or a lost message breaks a connection. On a connection that is less than a
     /// second old, the fault `loss` resends the message instead. A node gets at most one notice about a peer
     /// in 200 ms.
+    ///
+    /// In the model checker, a restart breaks the node's connections, and each of the budget's `drops` breaks
+    /// any one connection.
     ///
     /// In a replay file, delivering a message first delivers all earlier ones, and delivering a notice breaks
     /// the connection.
@@ -236,6 +239,6 @@ pub trait Node: Value + Sized {
     ///
     /// The search tells clusters apart by each node's role, and by the numbers in which it lags behind
     /// another. It tells steps apart by the kind of their input, how stale their message was, the kinds of
-    /// their effects, and how the view changed.
+    /// their effects, and how the view changed. The model checker's walks tell clusters apart in the same way.
     fn view(&self) -> Self::View;
 }

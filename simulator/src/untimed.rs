@@ -53,7 +53,6 @@ mod interactive;
 // These modules generate random untimed runs for sweeps.
 mod erased;
 mod seeds;
-mod view_summary;
 mod walk_options;
 pub use walk_options::{WalkOptions, random_walk, random_walk_repeating};
 

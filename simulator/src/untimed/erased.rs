@@ -7,12 +7,12 @@
 //! nodes.
 use std::mem;
 
+use synod_protocol::view_summary::ViewSummary;
 use synod_protocol::{Answer, ClientId, Node, NodeId, Nodes, Observer, Place};
 
 use super::cluster::Due;
 use super::flights::digest;
 use super::timeouts::MAX_TICKS;
-use super::view_summary::ViewSummary;
 use super::{Action, Address, LostDisks, UntimedCluster, WalkOptions};
 use crate::{Draws, ReuseResponse, repeating};
 

@@ -231,7 +231,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
         if is_early {
             let packet = self.new_packet();
-            self.flights.add_early((Place::Node(id), to), kind, packet, content);
+            let link = (Place::Node(id), to);
+            // On a connection an early send overtakes nothing, so an address must not prefer it to an equal,
+            // older message.
+            if self.connection(&Address::new(link.0, to, kind)).is_some() {
+                self.flights.add(link, kind, digest(&content), Some(packet), content);
+            } else {
+                self.flights.add_early(link, kind, packet, content);
+            }
             self.emit(Place::Node(id), StepKind::Sent { packet, to, cause, effect });
         } else {
             self.queue_output(id, cause, effect, to, kind, content);

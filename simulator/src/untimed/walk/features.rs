@@ -13,8 +13,9 @@ use std::hash::Hash;
 use std::mem;
 
 use synod_protocol::NodeId;
+use synod_protocol::view_summary::{ViewSummary, cluster_feature};
 
-use crate::untimed::{erased::ErasedCluster, flights::digest, view_summary::ViewSummary};
+use crate::untimed::{erased::ErasedCluster, flights::digest};
 
 /// Counts the changes that make a node's earlier messages stale.
 #[derive(Clone, Copy, Default, Hash)]
@@ -163,14 +164,8 @@ impl Features {
         self.moves += 1;
         let Some(recorded) = &mut self.recorded else { return };
 
-        let highest =
-            self.histories.iter().fold(ViewSummary::default(), |highest, history| highest.max(&history.view));
-        let nodes = self
-            .histories
-            .iter()
-            .map(|history| digest(&(history.view.role(), history.view.numbers_below(&highest))));
-        // A sum ignores the order of the nodes.
-        recorded.push(FeatureHit { moves: self.moves, feature: nodes.fold(0, u64::wrapping_add) });
+        let feature = cluster_feature(self.histories.iter().map(|history| &history.view));
+        recorded.push(FeatureHit { moves: self.moves, feature });
     }
 }
 
