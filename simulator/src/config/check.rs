@@ -38,6 +38,7 @@ impl Config {
         self.check_reconfigured_nodes(extra)?;
         self.check_probabilities()?;
         self.check_time_advances()?;
+        self.check_ranges(extra)?;
         self.check_faults(extra)
     }
 
@@ -136,6 +137,16 @@ impl Config {
         Ok(())
     }
 
+    /// Refuses a range that ends before it starts, as the parser of settings does.
+    fn check_ranges(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
+        match self.time_ranges(extra).into_iter().find(|(_, range)| range.end < range.start) {
+            Some((knob, Range { start, end })) => Err(ConfigError::other(format!(
+                "{knob} has the range {start:?}..{end:?}, which ends before it starts; put the shorter time first"
+            ))),
+            None => Ok(()),
+        }
+    }
+
     /// Checks the faults, and what the algorithm tolerates: how many nodes are `needed` to serve, and which
     /// are `spared` from failing.
     fn check_faults(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
@@ -179,45 +190,60 @@ impl Config {
 
     /// Returns the longest value of each setting that is a time.
     fn longest_times(&self, extra: &ExtraSettings) -> Vec<(&'static str, Duration)> {
-        let Config { client, network, disk, clock, process, .. } = self;
-        let upper_bound = |range: &Range<Duration>| range.start.max(range.end);
+        let Config { client, network, clock, .. } = self;
         let mut longest = vec![
             ("safety", self.fault_phase()),
             ("liveness.within", self.liveness.within),
-            ("client.think", upper_bound(&client.think)),
             ("client.try_for", client.try_for),
-            ("client.back_off", upper_bound(&client.back_off)),
             ("client.give_up_after", client.give_up_after),
-            ("network.delay", network.delay.max()),
             ("network.to_self", network.to_self),
-            ("network.flap", upper_bound(&network.flap)),
-            ("disk.sync", upper_bound(&disk.sync)),
-            ("disk.slow_sync", upper_bound(&disk.slow_sync)),
             ("clock.offset", clock.offset),
             ("clock.jump", clock.jump),
-            ("clock.strobe", upper_bound(&clock.strobe)),
-            ("process.slow_step", upper_bound(&process.slow_step)),
-            ("process.loop_up", upper_bound(&process.loop_up)),
-            ("process.loop_down", upper_bound(&process.loop_down)),
         ];
+        if let Delay::Exponential { mean, .. } = network.delay {
+            longest.push(("network.delay", mean));
+        }
+
+        for (knob, range) in self.time_ranges(extra) {
+            longest.push((knob, range.start.max(range.end)));
+        }
+        longest
+    }
+
+    /// Returns each setting that is a range of times.
+    fn time_ranges(&self, extra: &ExtraSettings) -> Vec<(&'static str, Range<Duration>)> {
+        let Config { client, network, disk, clock, process, .. } = self;
+        let mut ranges = vec![
+            ("client.think", client.think.clone()),
+            ("client.back_off", client.back_off.clone()),
+            ("network.flap", network.flap.clone()),
+            ("disk.sync", disk.sync.clone()),
+            ("disk.slow_sync", disk.slow_sync.clone()),
+            ("clock.strobe", clock.strobe.clone()),
+            ("process.slow_step", process.slow_step.clone()),
+            ("process.loop_up", process.loop_up.clone()),
+            ("process.loop_down", process.loop_down.clone()),
+        ];
+        ranges.extend(network.delay.ranges().into_iter().map(|range| ("network.delay", range)));
 
         if let Some(priorities) = &network.priorities {
-            longest.push(("network.priorities", upper_bound(&priorities.slot)));
+            ranges.push(("network.priorities", priorities.slot.clone()));
         }
-        let fault_times = extra.schedules.values().flat_map(|schedule| [&schedule.pause, &schedule.lasts]);
-        longest.extend(fault_times.map(|range| ("nemesis.strikes", upper_bound(range))));
+        for Strikes { pause, lasts } in extra.schedules.values() {
+            ranges.extend([("nemesis.strikes", pause.clone()), ("nemesis.strikes", lasts.clone())]);
+        }
 
         // A rule injects one of the faults in `pick`. If it repeats, periodically or whenever a predicate
         // holds, it pauses in between.
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {
-            longest.extend(
-                rule.pick.iter().map(|action| ("the length of a rule's fault", upper_bound(&action.lasts))),
+            ranges.extend(
+                rule.pick.iter().map(|action| ("the length of a rule's fault", action.lasts.clone())),
             );
             if let When::Every(pause) | When::Holds { pause, .. } = &rule.when {
-                longest.push(("the pause of a rule", upper_bound(pause)));
+                ranges.push(("the pause of a rule", pause.clone()));
             }
         }
-        longest
+        ranges
     }
 }
 
@@ -238,11 +264,11 @@ impl ExtraSettings {
 pub(crate) const A_YEAR: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 
 impl Delay {
-    fn max(&self) -> Duration {
+    fn ranges(&self) -> Vec<Range<Duration>> {
         match self {
-            Delay::Uniform(range) => range.start.max(range.end),
-            Delay::Exponential { least, mean, most } => *least.max(mean).max(most),
-            Delay::Bimodal { near, far, .. } => near.start.max(near.end).max(far.start).max(far.end),
+            Delay::Uniform(range) => vec![range.clone()],
+            Delay::Exponential { least, most, .. } => vec![Range { start: *least, end: *most }],
+            Delay::Bimodal { near, far, .. } => vec![near.clone(), far.clone()],
         }
     }
 

@@ -256,3 +256,23 @@ fn partitions_are_known_while_they_last() {
         assert!(cut_off > 0 && steps_without_partition > 0, "{fault}: {cut_off} {steps_without_partition}");
     }
 }
+
+#[test]
+fn a_range_that_ends_before_it_starts_is_refused_however_it_is_set() {
+    let millisecond = Duration::from_millis(1);
+    let mut config = Config::new(0);
+    assert!(config.set_knob("network.delay", "exponential 1ms..0ms mean 1ms").is_err());
+
+    config.network.delay = Delay::Exponential { least: millisecond, mean: millisecond, most: millisecond };
+    assert_eq!(config.check(), Ok(()));
+    config.network.delay = Delay::Exponential { least: millisecond, mean: millisecond, most: Duration::ZERO };
+    assert!(
+        config
+            .check()
+            .is_err_and(|error| error.to_string().starts_with("network.delay has the range 1ms..0ns"))
+    );
+
+    let mut config = Config::new(0);
+    config.client.think = 2 * millisecond..millisecond;
+    assert!(config.check().is_err_and(|error| error.to_string().starts_with("client.think")));
+}
