@@ -8,7 +8,8 @@ use crate::network::{Content, Packet};
 /// A transition of the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action<N: Node> {
-    /// A packet arrives. With `again`, a duplicate stays in flight.
+    /// A packet arrives. With `again`, a duplicate stays in flight. As in a replay file, delivering a
+    /// [notice](Node::reconnected) that is not in flight breaks its connection first.
     Deliver {
         /// A packet for a node can arrive only while that node is up.
         packet: Arc<Packet<N>>,

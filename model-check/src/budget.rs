@@ -21,7 +21,9 @@ use thiserror::Error;
 pub struct Budget {
     /// The number of crashes. A crashed node may restart from its disk at any later time.
     pub crashes: u8,
-    /// The number of dropped messages. A message that is merely never delivered does not count.
+    /// The number of dropped messages. A message that is merely never delivered does not count. On
+    /// [links like TCP](synod_protocol::Node::reconnected), it is the number of broken connections, besides
+    /// those of a node that restarts.
     pub drops: u8,
     /// The number of deliveries that leave a duplicate in flight.
     pub duplicates: u8,
@@ -63,6 +65,11 @@ impl Budget {
     /// Packs all limits into one number.
     pub(crate) fn packed(mut self) -> u64 {
         self.parts_mut().iter().fold(0, |packed, part| packed << 8 | u64::from(**part))
+    }
+
+    /// Returns the sum of all limits.
+    pub(crate) fn total(self) -> u32 {
+        self.parts().iter().map(|(_, limit)| u32::from(*limit)).sum()
     }
 
     /// Overrides the limits that the text names, such as `crashes=1,timers=3`.

@@ -116,6 +116,17 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         outcomes
     }
 
+    /// Turns branching on if any step has made a choice, also in a walk with the larger budget, and otherwise
+    /// off. Returns whether it is on.
+    pub(crate) fn branch_if_needed(&self) -> bool {
+        let clusters = [Some(self), self.further.as_deref()].into_iter().flatten();
+        let is_needed = clusters.clone().any(|cluster| cluster.has_met_choice.load(Ordering::Relaxed));
+        for cluster in clusters {
+            cluster.branches_on_choices.store(is_needed, Ordering::Relaxed);
+        }
+        is_needed
+    }
+
     /// Returns whether the state comes before the first boots.
     pub(crate) fn is_unbooted(&self, state: &State<N, W>) -> bool {
         // If all nodes are down although the budget of crashes is untouched, none has booted yet.

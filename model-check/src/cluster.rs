@@ -18,6 +18,8 @@ use crate::{
     assertion::install_hook as silence_node_panics,
     choices::Choosing,
     conditions::Conditions,
+    connections,
+    history::Guarantee,
     memo::Memo,
     network::{Content, InFlight, Packet},
     properties::Properties,
@@ -32,6 +34,10 @@ pub const DOES_NOT_REPEAT: &str = "Steps are deterministic";
 /// The property that is violated when a node reads a clock that the model lacks (rule 4 of the contract).
 /// Such a node cannot be checked.
 pub const READS_THE_CLOCK: &str = "No node reads a clock";
+
+/// The property that is violated, in a search by stateright's own engines, when the checker of histories
+/// reaches no verdict. Those engines cannot report a property as unchecked.
+const HISTORIES_ARE_DECIDED: &str = "Every history gets a verdict";
 
 /// The coverage goals that all algorithms share: their names, and their bits in the same order.
 pub(crate) mod goal {
@@ -57,9 +63,13 @@ pub(crate) mod goal {
 #[derive(Debug)]
 pub struct Cluster<N: Node, W> {
     pub(crate) scope: Scope<N>,
-    pub(crate) promise: Option<Promise<N>>,
+    pub(crate) guarantee: Option<Guarantee<N>>,
+    /// Whether a history that the guarantee leaves undecided is a violation.
+    fails_if_undecided: bool,
     /// Says which nodes may crash or lose their disks, and how many may be down at once.
     pub(crate) faults: FaultModel<N>,
+    /// The notices of new connections, if the nodes ask for links like TCP.
+    pub(crate) notices: Vec<Arc<Packet<N>>>,
     /// The actions of the opening: the scripted steps, such as a first election, that lead to the initial
     /// state.
     pub(crate) opening: Vec<Action<N>>,
@@ -78,6 +88,11 @@ pub struct Cluster<N: Node, W> {
     pub(crate) conditions: Conditions<N>,
     /// The random walks that accompany a breadth-first search.
     pub(crate) walk_plan: Option<WalkPlan>,
+    /// The same cluster with a larger budget, which only those walks explore.
+    pub(crate) further: Option<Arc<Cluster<N, W>>>,
+    /// Whether stateright does the breadth-first search.
+    #[cfg(feature = "stateright")]
+    pub(crate) uses_stateright: bool,
     pub(crate) coverage: Arc<Coverage>,
     pub(crate) views: Views<N>,
     /// The coverage goals reached so far, as bits.
@@ -101,7 +116,13 @@ pub struct Cluster<N: Node, W> {
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Boots all nodes and executes the opening.
-    pub fn new(mut scope: Scope<N>, promise: Option<Promise<N>>) -> Self {
+    pub fn new(scope: Scope<N>, promise: Option<Promise<N>>) -> Self {
+        Self::with_guarantee(scope, promise.map(Guarantee::Promise))
+    }
+
+    /// Works like [`new`](Self::new), with a checker of histories that may reach no verdict.
+    #[doc(hidden)]
+    pub fn with_guarantee(mut scope: Scope<N>, guarantee: Option<Guarantee<N>>) -> Self {
         // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
         scope.nodes = scope.liars.nodes_and_twins(scope.nodes);
         silence_node_panics();
@@ -110,19 +131,24 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         let has_clients = !scope.scripts.is_empty();
         // Without clients there is no history, and so no consistency guarantee to list.
-        let guarantee = if has_clients { promise.map(|promise| promise.name) } else { None };
+        let listed = if has_clients { guarantee.as_ref().map(Guarantee::name) } else { None };
         let invariant_names = W::always(&scope.config);
         let has_clocks = N::clock_bound(&scope.config).is_some();
         let properties =
-            Properties::new(scope.budget, has_clients, guarantee, &invariant_names, W::SOMETIMES, has_clocks);
+            Properties::new(scope.budget, has_clients, listed, &invariant_names, W::SOMETIMES, has_clocks);
 
         let mut cluster = Cluster {
             coverage: Arc::new(Coverage::new(scope.scripts.len())),
             conditions: Conditions::default(),
             walk_plan: None,
+            further: None,
+            #[cfg(feature = "stateright")]
+            uses_stateright: false,
+            notices: connections::notices(&scope),
             views: Views::default(),
             scope,
-            promise,
+            guarantee,
+            fails_if_undecided: false,
             faults: FaultModel::default(),
             opening: Vec::new(),
             start,
@@ -142,6 +168,24 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         };
         cluster.build_initial_states();
         cluster
+    }
+
+    /// Makes a history without a verdict a violation, under a name of its own.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn failing_if_undecided(mut self) -> Self {
+        if self.guarantee.is_none() || self.scope.scripts.is_empty() {
+            return self;
+        }
+        self.fails_if_undecided = true;
+        self.properties.always.push(HISTORIES_ARE_DECIDED);
+
+        // The opening has been played already, and its verdicts are cached.
+        self.history_cache = Memo::new();
+        if let Some(why) = self.coverage.undecided() {
+            self.start.violation = self.start.violation.take().or(violated(HISTORIES_ARE_DECIDED, why));
+        }
+        self
     }
 
     /// Returns the scope. Unlike in the one that was passed in, `nodes` includes the twins of Byzantine
@@ -222,6 +266,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 Place::Node(to) => (state.node(to).is_some(), true),
                 _ => (true, false),
             };
+            // A connection delivers only its first packet, and loses packets only when it breaks.
+            if flight.position > 0 {
+                if arrives && flight.position == 1 {
+                    actions.push(Action::Deliver { packet: packet.clone(), again: false });
+                }
+                continue;
+            }
+
             if arrives {
                 actions.push(Action::Deliver { packet: packet.clone(), again: false });
             }
@@ -236,6 +288,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             if is_for_node && budget_left.drops > 0 && !is_reliable() {
                 actions.push(Action::Drop { packet: packet.clone() });
             }
+        }
+
+        if budget_left.drops > 0 && self.has_connections() {
+            self.push_breaks(state, actions);
         }
     }
 
@@ -300,6 +356,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 return self.apply(&state, *action);
             }
             Action::Deliver { packet, again } => self.deliver(&mut state, &packet, again),
+            // Only an opening drops a packet of a connection.
+            Action::Drop { packet } if self.connection(&packet).is_some() => {
+                state.network.contains(&packet) && self.break_connection(&mut state, &packet)
+            }
             Action::Drop { packet } => {
                 state.budget_left.drops -= 1;
                 state.reached_goals |= goal::DROPPED;
@@ -318,6 +378,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Action::Crash { node, lose, unsent } => self.crash(&mut state, node, lose, unsent),
             Action::Boot { node } => {
                 state.reached_goals |= goal::RESTARTED;
+                if self.has_connections() {
+                    self.reconnect(&mut state, node);
+                }
                 self.boot(&mut state, node);
                 true
             }
@@ -378,11 +441,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Delivers a packet, and returns whether it was in flight. With `again`, a duplicate stays in the
     /// network.
     fn deliver(&self, state: &mut State<N, W>, packet: &Arc<Packet<N>>, again: bool) -> bool {
+        if self.has_connections() && self.is_break(state, packet) && !self.break_connection(state, packet) {
+            return false;
+        }
+
         let Some(flight) = self.take_packet(state, packet) else { return false };
         if again {
             state.budget_left.duplicates -= 1;
             state.reached_goals |= goal::DUPLICATED;
-            state.network.add(InFlight { awaited_records: 0, send_order: 0, copies: 1, ..flight });
+            state.network.add(InFlight::sent(flight.packet));
         }
 
         match (&packet.content, packet.to) {
@@ -425,7 +492,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return self.handle(state, via, &input);
         }
         let packet = Packet::new(Place::Client(id), Place::Node(via), Content::Input(input));
-        state.network.add(InFlight { packet, awaited_records: 0, send_order: 0, copies: 1 });
+        state.network.add(InFlight::sent(packet));
         true
     }
 
@@ -447,11 +514,19 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // The client ignores further responses.
         state.network.retain(|flight| flight.packet.to != Place::Client(caller.client));
 
-        let Some(promise) = &self.promise else { return };
+        let Some(guarantee) = &self.guarantee else { return };
         let mut key = Digest::new(0);
         (&state.history, &state.clients).hash(&mut key);
         let violation = self.history_cache.get_or_insert_with(key.finish(), || {
-            (promise.judge)(&state.history.calls(&self.scope.scripts, &state.clients)).map(Arc::new)
+            match guarantee.judge(&state.history.calls(&self.scope.scripts, &state.clients)) {
+                Ok(violation) => violation.map(Arc::new),
+                Err(why) if self.fails_if_undecided => violated(HISTORIES_ARE_DECIDED, why),
+                // The search goes on, because another history may still violate the guarantee.
+                Err(why) => {
+                    self.coverage.note_undecided(why);
+                    None
+                }
+            }
         });
         state.violation = state.violation.take().or(violation);
     }
@@ -470,7 +545,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// assume that every message has arrived, so it is skipped after a loss. [`Watch::quiet`] runs after
     /// losses too, if the watch asks for it.
     fn check_quiescent(&self, state: &mut State<N, W>) {
-        let has_lost_message = state.budget_left.drops != self.scope.budget.drops;
+        // A restart loses the messages of the node's connections.
+        let has_lost_message = state.budget_left.drops != self.scope.budget.drops
+            || (self.has_connections() && state.budget_left.crashes != self.scope.budget.crashes);
         let is_quiet = state.network.is_empty() && (!has_lost_message || W::JUDGES_QUIET_STATES);
         if state.violation.is_some() || !is_quiet || !state.servers.iter().all(|server| server.is_up()) {
             return;

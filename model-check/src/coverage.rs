@@ -1,21 +1,24 @@
 //! [`Coverage`] counts what a search has exercised, so that a report claims no more than that.
 use std::sync::{
-    Arc,
+    Arc, Mutex,
     atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering::Relaxed},
 };
 
 use synod_protocol::Node;
 
-use crate::Cluster;
+use crate::{Cluster, threads::lock};
 
 /// The counts of a search beyond those of its states.
 #[derive(Debug, Default)]
 pub struct Coverage {
     calls_made: Vec<AtomicU8>,
     pub(crate) walk_steps: AtomicU64,
+    pub(crate) further_steps: AtomicU64,
+    pub(crate) has_failed_further: AtomicBool,
     pub(crate) has_endless_walk: AtomicBool,
     has_tried_recovery: AtomicBool,
     has_left_nodes_down: AtomicBool,
+    undecided: Mutex<Option<String>>,
 }
 
 impl Coverage {
@@ -36,14 +39,37 @@ impl Coverage {
         flag.store(true, Relaxed);
     }
 
+    /// Keeps the least of the reasons, so that the order in which threads report them does not matter.
+    pub(crate) fn note_undecided(&self, why: String) {
+        let mut undecided = lock(&self.undecided);
+        if undecided.as_ref().is_none_or(|other| why < *other) {
+            *undecided = Some(why);
+        }
+    }
+
+    /// Returns why the checker of histories reached no verdict on one of them, if that happened.
+    pub fn undecided(&self) -> Option<String> {
+        lock(&self.undecided).clone()
+    }
+
     /// Returns the most calls that the client with this index made on any path.
     pub fn calls_made(&self, client: usize) -> usize {
         self.calls_made[client].load(Relaxed).into()
     }
 
-    /// Returns the steps of the random walks that accompanied the search.
+    /// Returns the steps of the random walks that accompanied the search, within its budget.
     pub fn walk_steps(&self) -> u64 {
         self.walk_steps.load(Relaxed)
+    }
+
+    /// Returns the steps of the random walks with the larger budget.
+    pub fn further_steps(&self) -> u64 {
+        self.further_steps.load(Relaxed)
+    }
+
+    /// Returns whether the counterexample is from a walk with the larger budget.
+    pub fn has_failed_further(&self) -> bool {
+        self.has_failed_further.load(Relaxed)
     }
 
     /// Returns whether a walk still had actions when it reached its maximum length.

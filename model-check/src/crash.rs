@@ -93,6 +93,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let first_unsent = first_unsent.map_or(u32::MAX, |(send_order, _)| *send_order);
             state.network.retain(|flight| !is_from_node(flight) || flight.send_order < first_unsent);
         }
+        if self.has_connections() {
+            state.network.remove_behind_gaps();
+        }
 
         // The node's surviving outputs count as sent, and wait for nothing.
         let all_records = u32::MAX;

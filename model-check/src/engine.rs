@@ -10,6 +10,8 @@ use std::{
 use synod_protocol::{Node, Violation};
 use thiserror::Error;
 
+#[cfg(feature = "stateright")]
+use crate::with_stateright::{self, Order};
 use crate::{
     Action, Cluster, CrashModel, Watch, bfs,
     choices::TOO_MANY_CHOICES,
@@ -17,7 +19,7 @@ use crate::{
     erased::AnyState,
     interleaved,
     paths::{self, PathChecker, ViolatingPath},
-    walks,
+    simulation,
 };
 
 /// The search strategy.
@@ -137,10 +139,9 @@ pub enum CheckError {
         "{0}; the checker tries every one: check a smaller cluster, or choose among the candidates instead of drawing until one fits"
     )]
     TooManyChoices(String),
-    /// The algorithm relies on [`Node::reconnected`], which the model lacks.
-    #[error(
-        "this algorithm asks for links like TCP (`Node::reconnected`), and the model checker has only links that lose and reorder: test it with a sweep"
-    )]
+    /// No check returns this, because the model has [links like TCP](Node::reconnected). The variant remains
+    /// for programs that match on it.
+    #[error("this algorithm asks for links like TCP (`Node::reconnected`)")]
     NeedsConnections,
     /// The invariants are an observer of runs, and the nodes have a clock bound.
     #[error(
@@ -192,17 +193,26 @@ fn search<N: Node, W: Watch<N>>(
     // The engines other than BFS take a type-erased initial state.
     let start = || AnyState::new(cluster, cluster.start.clone());
     match (engine, path_checker) {
+        #[cfg(feature = "stateright")]
+        (Engine::Bfs, None) if cluster.uses_stateright => {
+            let (properties, threads) = (cluster.properties.clone(), 1);
+            Ok((
+                with_stateright::search(start(), properties, Order::BreadthFirst, threads, limits, progress)?,
+                None,
+            ))
+        }
         (Engine::Bfs, path_checker) => {
             Ok(interleaved::search(cluster, threads, limits, progress, path_checker))
         }
         (Engine::Simulation { seed }, None) => {
-            Ok((walks::search(&start(), seed, threads, limits, progress), None))
+            Ok((simulation::search(&start(), seed, threads, limits, progress), None))
         }
         (Engine::Simulation { seed }, Some(path_checker)) => {
             let mut failed_walk = None;
+            let mut walks = paths::WalkReplayer::default();
             let searched =
-                walks::search_checking_paths(&start(), seed, limits, progress, &mut |action_indices| {
-                    failed_walk = paths::check_walk(cluster, action_indices, path_checker);
+                simulation::search_checking_paths(&start(), seed, limits, progress, &mut |action_indices| {
+                    failed_walk = walks.check(cluster, action_indices, path_checker);
                     failed_walk.is_none()
                 });
             Ok((searched, failed_walk))
@@ -210,10 +220,10 @@ fn search<N: Node, W: Watch<N>>(
         #[cfg(feature = "stateright")]
         (Engine::Dfs { symmetry }, path_checker) => {
             let properties = cluster.properties.clone();
-            let mut searched = crate::with_stateright::depth_first(
+            let mut searched = with_stateright::search(
                 start(),
                 properties,
-                symmetry,
+                Order::DepthFirst { symmetry },
                 threads,
                 limits,
                 progress,
@@ -312,13 +322,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         // Branching over the nodes' random choices is slow, so it is off until a node makes one. That ends
         // the first attempt, and the second one branches.
-        cluster.branches_on_choices.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
+        let has_branched = cluster.branch_if_needed();
         let mut attempt =
             || search(&cluster, engine, threads, limits, &should_continue, path_checker.as_deref_mut());
         let (mut found, mut path_violation) = attempt()?;
-        if cluster.has_met_choice.load(Ordering::Relaxed)
-            && !cluster.branches_on_choices.swap(true, Ordering::Relaxed)
-        {
+        if !has_branched && cluster.branch_if_needed() {
             (found, path_violation) = attempt()?;
         }
 
@@ -362,11 +370,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Rejects, before the search begins, a node or a scope that the model or the engine does not support.
     fn require_checkable(&self, engine: Engine) -> Result<(), CheckError> {
-        let needs_links_like_tcp = N::reconnected(&self.scope.config).is_some();
-        if needs_links_like_tcp {
-            return Err(CheckError::NeedsConnections);
-        }
-
         // Byzantine nodes that are to corrupt messages need a function that does so.
         self.scope.liars.check_mutator().map_err(CheckError::Liars)?;
 
@@ -408,7 +411,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if !cluster.scope.scripts.is_empty() && !properties.sometimes.contains(&call_returned) {
             properties.sometimes.push(call_returned);
         }
-        crate::with_stateright::serve(start, properties, &addresses);
+        with_stateright::serve(start, properties, &addresses);
     }
 }
 

@@ -1,25 +1,47 @@
 //! `AnyState` hides the algorithm's types in a state of the model checker, so that the random walks and
 //! stateright's searches are compiled once instead of once for each algorithm.
-use std::{
-    hash::{Hash, Hasher},
-    sync::{Arc, OnceLock},
-};
+use std::sync::{Arc, OnceLock};
 
-use synod_protocol::{Digest, Node, Violation};
+use synod_protocol::{Node, NodeId, Place, Violation, view_summary::ViewSummary};
 
-use crate::{Action, Cluster, State, Watch};
+use crate::{Action, Budget, Cluster, State, Watch, assertion::catch_node_panic};
 
-/// An arbitrary seed for the hash that identifies a link.
-const LINK_HASH_SEED: u64 = 9;
+/// The kinds of action that a random walk tells apart.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// A packet arrives, or the nodes boot for the first time. Neither uses the budget.
+    Delivery,
+    Timer,
+    /// A client makes a call, or retries one.
+    Call,
+    Crash,
+    Restart,
+    /// A packet is lost or duplicated, or a connection breaks.
+    NetworkFault,
+}
+
+/// An enabled action, without the types of the algorithm.
+#[derive(Clone, Copy)]
+pub(crate) struct Move {
+    /// The index among the actions of the state.
+    pub(crate) index: usize,
+    pub(crate) kind: Kind,
+    /// The sender, if the action concerns a packet.
+    pub(crate) from: Option<Place>,
+    /// The node that takes a step or crashes, if there is just one.
+    pub(crate) node: Option<NodeId>,
+}
 
 /// The operations that a search needs on a state. Actions are identified by index.
 pub(crate) trait Explorable: Send + Sync {
     fn violation(&self) -> Option<&Violation>;
-    /// Returns the number of enabled actions.
-    fn action_count(&self) -> usize;
-    /// Returns an id of the network link on which this action delivers. A random walk makes some links slow,
-    /// by postponing the actions with their ids. Returns `None` for a fault, a timer or a request.
-    fn link(&self, index: usize) -> Option<u64>;
+    fn nodes(&self) -> u32;
+    fn budget_left(&self) -> Budget;
+    /// Returns how many records a crash of this node could lose.
+    fn unsynced_records(&self, node: NodeId) -> usize;
+    fn view_summary(&self, node: NodeId) -> ViewSummary;
+    /// Returns the enabled actions.
+    fn moves(&self) -> Vec<Move>;
     /// Returns the state after an action, or `None` if the action changes nothing.
     fn successor(&self, index: usize) -> Option<AnyState>;
     /// Returns the further operations that only stateright needs.
@@ -53,6 +75,25 @@ impl<N: Node, W: Watch<N>> ClusterState<N, W> {
             actions
         })
     }
+
+    fn classify(&self, index: usize, action: &Action<N>) -> Move {
+        let (kind, from, node) = match action {
+            // This wrapper only fixes the node's random choices during the action.
+            Action::Choosing { action, .. } => return self.classify(index, action),
+            Action::Deliver { packet, again } => {
+                let is_fault = *again || self.cluster.is_break(&self.state, packet);
+                let receiver = if let Place::Node(id) = packet.to { Some(id) } else { None };
+                (if is_fault { Kind::NetworkFault } else { Kind::Delivery }, Some(packet.from), receiver)
+            }
+            Action::Drop { packet } => (Kind::NetworkFault, Some(packet.from), None),
+            Action::Fire { node, .. } => (Kind::Timer, None, Some(*node)),
+            Action::Call { via, .. } | Action::Retry { via, .. } => (Kind::Call, None, Some(*via)),
+            Action::Crash { node, .. } => (Kind::Crash, None, Some(*node)),
+            Action::Boot { node } => (Kind::Restart, None, Some(*node)),
+            Action::Start { .. } => (Kind::Delivery, None, None),
+        };
+        Move { index, kind, from, node }
+    }
 }
 
 impl<N: Node, W: Watch<N>> Explorable for ClusterState<N, W> {
@@ -60,27 +101,31 @@ impl<N: Node, W: Watch<N>> Explorable for ClusterState<N, W> {
         self.state.violation()
     }
 
-    fn action_count(&self) -> usize {
-        self.enabled().len()
+    fn nodes(&self) -> u32 {
+        self.cluster.scope.nodes
     }
 
-    fn link(&self, index: usize) -> Option<u64> {
-        let action = match &self.enabled()[index] {
-            // This wrapper only fixes the node's random choices during the action.
-            Action::Choosing { action, .. } => action,
-            action => action,
-        };
-        match action {
-            // With `again`, a duplicate would stay in flight, which is a fault.
-            Action::Deliver { packet, again: false } => {
-                let mut digest = Digest::new(LINK_HASH_SEED);
-                (packet.from, packet.to).hash(&mut digest);
-                Some(digest.finish())
-            }
-            // A restart counts as a link, so that a node either restarts at once or stays down for long.
-            Action::Boot { node } => Some(node.0.into()),
-            _ => None,
+    fn budget_left(&self) -> Budget {
+        self.state.budget_left
+    }
+
+    fn unsynced_records(&self, node: NodeId) -> usize {
+        self.state.servers[node.0 as usize - 1].unsynced.len()
+    }
+
+    fn view_summary(&self, node: NodeId) -> ViewSummary {
+        let Some(node) = self.state.node(node) else { return ViewSummary::default() };
+        // The view only guides the walks, so the verdict must not depend on a panic in it.
+        catch_node_panic(|| ViewSummary::of(&node.view())).unwrap_or_default()
+    }
+
+    fn moves(&self) -> Vec<Move> {
+        let actions = self.enabled();
+        let mut moves = Vec::with_capacity(actions.len());
+        for action in actions {
+            moves.push(self.classify(moves.len(), action));
         }
+        moves
     }
 
     fn successor(&self, index: usize) -> Option<AnyState> {

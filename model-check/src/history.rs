@@ -63,6 +63,35 @@ impl<N: Node> Clone for Promise<N> {
 }
 impl<N: Node> Copy for Promise<N> {}
 
+/// Returns what is wrong with the calls of a run, if anything is. The error says why there is no verdict.
+type FallibleJudge<N> = fn(&[Call<'_, N>]) -> Result<Option<Violation>, String>;
+
+/// A consistency guarantee, with the checker of its histories.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Guarantee<N: Node> {
+    /// The checker decides every history.
+    Promise(Promise<N>),
+    /// The guarantee has this name, and its checker may give up.
+    Fallible(&'static str, FallibleJudge<N>),
+}
+
+impl<N: Node> Guarantee<N> {
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Guarantee::Promise(promise) => promise.name,
+            Guarantee::Fallible(name, _) => name,
+        }
+    }
+
+    pub(crate) fn judge(&self, calls: &[Call<'_, N>]) -> Result<Option<Violation>, String> {
+        match self {
+            Guarantee::Promise(promise) => Ok((promise.judge)(calls)),
+            Guarantee::Fallible(_, judge) => judge(calls),
+        }
+    }
+}
+
 impl<N: Node> History<N> {
     #[must_use]
     pub(crate) fn called(&self, script: u8) -> Self {

@@ -1,4 +1,4 @@
-//! Takes random walks between the levels of a breadth-first search, so that a deep bug is found long before
+//! Takes guided walks between the levels of a breadth-first search, so that a deep bug is found long before
 //! the search could reach it.
 //!
 //! The walks' share depends only on the counts of complete levels, so the result is the same on any machine
@@ -8,15 +8,12 @@ use std::sync::{Arc, atomic::Ordering};
 use synod_protocol::Node;
 
 use crate::{
-    Action, Cluster, Counts, Limits, PathChecker, Progress, Watch, bfs,
+    Cluster, Counts, Limits, PathChecker, Progress, Watch, bfs,
     engine::SearchResult,
     erased::AnyState,
-    paths::{self, ViolatingPath},
-    walks,
+    guided::Guide,
+    paths::{self, ViolatingPath, WalkReplayer},
 };
-
-/// Nodes may exchange messages for ever, so a walk needs a limit.
-const MAX_WALK_LENGTH: u64 = 1_000;
 
 /// The walks get this many steps for each new state while the search is shallow, and one step for this many
 /// states afterwards.
@@ -26,11 +23,13 @@ const SHARE: u64 = 16;
 /// gets deeper than that is likely to finish, so the walks then get less time.
 const SHALLOW: u64 = 4;
 
-/// Trying to recover costs more than a whole walk, so only one walk in this many does it.
-const WALKS_PER_RECOVERY: u64 = 16;
+/// A shallow search with this many states is likely to be cut off. The walks with a larger budget begin then,
+/// and do not wait for the minutes that it takes to get there.
+const LARGE_SEARCH: u64 = 5_000;
 
-/// A report of progress may make system calls, which cost as much as a walk.
-const WALKS_PER_REPORT: u64 = 16;
+/// The walks with the two budgets take turns of this many walks. The progress is reported between turns,
+/// because a report may make system calls.
+const WALKS_PER_TURN: u64 = 10;
 
 /// The limits on the walks that accompany a search.
 #[derive(Clone, Copy, Debug)]
@@ -52,6 +51,22 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.walk_plan = walk_plan;
         self
     }
+
+    /// Gives half of the walks to a cluster that differs from this one only in its larger budget, if the
+    /// search is cut off or is likely to be. The goals that those walks reach do not count.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_further(mut self, further: Option<Self>) -> Self {
+        self.further = further.map(Arc::new);
+        self
+    }
+
+    fn guide(self: &Arc<Self>, limits: &Limits) -> Guide {
+        // Recovery is tried by replaying a state's trail, so a walk from a state without one skips it.
+        let mut start = self.start.clone();
+        let with_recovery = start.trail.take().map(|_| AnyState::new(self, self.start.clone()));
+        Guide::new(AnyState::new(self, start), with_recovery, limits.depth.unwrap_or(u64::MAX))
+    }
 }
 
 /// Searches breadth first, with the cluster's walks if it has any. `path_checker` gets each walk, and a path
@@ -63,37 +78,44 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     progress: &Progress<'_>,
     mut path_checker: Option<&mut PathChecker<'_, N>>,
 ) -> (SearchResult, Option<ViolatingPath<N>>) {
-    // Recovery is tried by replaying a state's trail, so a walk from a state without one skips it.
-    let start = AnyState::new(cluster, cluster.start.clone());
-    let mut without_trail = cluster.start.clone();
-    without_trail.trail = None;
-    let without_recovery = AnyState::new(cluster, without_trail);
-
     let mut failed_walk = None;
-    let max_length = limits.depth.map_or(MAX_WALK_LENGTH, |depth| depth.min(MAX_WALK_LENGTH));
-    let mut walk = |number: u64, steps_left: u64| {
-        let start = if number.is_multiple_of(WALKS_PER_RECOVERY) { &start } else { &without_recovery };
-        let (indices, has_failed) = walks::single(start, number, max_length.min(steps_left));
-        let is_endless = indices.len() as u64 == MAX_WALK_LENGTH;
-        cluster.coverage.has_endless_walk.fetch_or(is_endless, Ordering::Relaxed);
+    let mut replayer = WalkReplayer::default();
+    let mut was_further = false;
+    let mut check_walk = |is_further: bool, indices: &[usize], has_failed: bool| {
+        let walked = cluster.further.as_ref().filter(|_| is_further).unwrap_or(cluster);
+        if std::mem::replace(&mut was_further, is_further) != is_further {
+            replayer.forget();
+        }
 
         if has_failed {
-            failed_walk = Some(cluster.shrunk(&indices));
+            failed_walk = Some(walked.shrunk(indices));
         } else if let Some(path_checker) = &mut path_checker {
-            failed_walk = paths::check_walk(cluster, &indices, path_checker);
+            failed_walk = replayer.check(walked, indices, path_checker);
         }
-        (indices.len() as u64, failed_walk.is_some())
+        failed_walk.is_some()
     };
 
     let plan = cluster.walk_plan.unwrap_or(WalkPlan { steps: 0, min_states: 0, outlasts_search: false });
-    let mut sampler =
-        Sampler { plan, walk: &mut walk, progress, walks: 0, steps: 0, states: 0, has_failed: false };
+    let mut sampler = Sampler {
+        plan,
+        within: cluster.guide(limits),
+        further: cluster.further.as_ref().map(|further| further.guide(limits)),
+        looks_further: false,
+        check_walk: &mut check_walk,
+        progress,
+        states: 0,
+        has_failed: false,
+    };
     let visited = bfs::Visited::new(limits, progress);
     let searched = bfs::explore(cluster, threads, &visited, &mut |counts| sampler.after_level(counts));
-    if plan.outlasts_search && !searched.is_exhausted && searched.path.is_none() {
-        sampler.walk_until(plan.steps, searched.counts);
+    if !searched.is_exhausted && searched.path.is_none() {
+        sampler.after_cut_off(searched.counts);
     }
-    cluster.coverage.walk_steps.store(sampler.steps, Ordering::Relaxed);
+
+    let coverage = &cluster.coverage;
+    coverage.walk_steps.store(sampler.within.steps, Ordering::Relaxed);
+    coverage.further_steps.store(sampler.further_steps(), Ordering::Relaxed);
+    coverage.has_endless_walk.store(sampler.within.has_endless_walk, Ordering::Relaxed);
 
     let failed_path = match path_checker {
         Some(checker) if searched.path.is_none() => {
@@ -101,18 +123,25 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
         }
         _ => None,
     };
+    // A counterexample of the search takes precedence, because it is a shortest one.
+    let is_from_walk = searched.path.is_none() && failed_path.is_none() && failed_walk.is_some();
+    coverage.has_failed_further.store(is_from_walk && was_further, Ordering::Relaxed);
     (searched, failed_path.or(failed_walk))
 }
 
-/// Decides when to walk, and for how long.
+/// Receives whether a walk had the larger budget, its action indices, and whether it ends in a violation.
+/// Returns whether the walk is a counterexample.
+type CheckWalk<'a> = dyn FnMut(bool, &[usize], bool) -> bool + 'a;
+
+/// Decides when to walk, for how long, and with which budget.
 struct Sampler<'a> {
     plan: WalkPlan,
-    /// Takes the walk with a number, within a number of steps. It returns the walk's length, and whether it
-    /// failed.
-    walk: &'a mut dyn FnMut(u64, u64) -> (u64, bool),
+    within: Guide,
+    further: Option<Guide>,
+    /// Whether the walks with the larger budget have begun.
+    looks_further: bool,
+    check_walk: &'a mut CheckWalk<'a>,
     progress: &'a Progress<'a>,
-    walks: u64,
-    steps: u64,
     /// The search's states at the end of the previous level.
     states: u64,
     has_failed: bool,
@@ -123,93 +152,60 @@ impl Sampler<'_> {
     fn after_level(&mut self, counts: Counts) -> bool {
         let new_states = counts.unique - self.states;
         self.states = counts.unique;
-        // This is `depth * SHALLOW <= steps / walks` without the division, so it also holds before the first
-        // walk.
-        let is_shallow = counts.depth * SHALLOW * self.walks <= self.steps;
+        let is_shallow = self.within.average_length().is_none_or(|length| counts.depth * SHALLOW <= length);
         let share = if is_shallow { new_states * SHARE } else { new_states / SHARE };
+        self.looks_further |= is_shallow && counts.unique >= LARGE_SEARCH;
 
-        self.walk_until(self.plan.steps.min(self.steps + share), counts);
+        self.walk_until(self.plan.steps.min(self.steps() + share), counts);
         !self.has_failed || counts.unique < self.plan.min_states
     }
 
+    /// Gives the walks their last steps, after the search has stopped at a limit.
+    fn after_cut_off(&mut self, counts: Counts) {
+        self.looks_further = true;
+        if self.plan.outlasts_search {
+            self.walk_until(self.plan.steps, counts);
+        } else if self.further.is_some() {
+            self.walk_until(self.plan.steps.min(self.steps() + counts.unique * SHARE), counts);
+        }
+    }
+
+    fn further_steps(&self) -> u64 {
+        self.further.as_ref().map_or(0, |guide| guide.steps)
+    }
+
+    fn steps(&self) -> u64 {
+        self.within.steps + self.further_steps()
+    }
+
     fn walk_until(&mut self, steps: u64, counts: Counts) {
-        while self.steps < steps && !self.has_failed {
-            if self.walks.is_multiple_of(WALKS_PER_REPORT) && !(self.progress)(counts) {
-                return;
-            }
-
-            let (length, has_failed) = (self.walk)(self.walks, self.plan.steps - self.steps);
-            self.walks += 1;
-            self.steps += length;
-            self.has_failed = has_failed;
-
-            // A walk without steps uses no budget, so the loop might never end.
-            if length == 0 {
+        while self.steps() < steps && !self.has_failed && (self.progress)(counts) {
+            let steps_before = self.steps();
+            self.take_turn();
+            // If no walk can take a step, the loop would never end.
+            if self.steps() == steps_before {
                 return;
             }
         }
     }
-}
 
-/// Shrinking within the model, which also works for properties that the simulator does not know.
-impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Removes actions from a failed walk for as long as it still violates the same property.
-    fn shrunk(&self, action_indices: &[usize]) -> ViolatingPath<N> {
-        let (mut path, last_state) = self.replay(action_indices);
-        let Some(mut violation) = last_state.violation().cloned() else {
-            return (crate::engine::does_not_repeat(), path);
+    /// Takes some walks with the budget that has had fewer steps.
+    fn take_turn(&mut self) {
+        let mut steps_left = self.plan.steps - self.steps();
+        let (guide, is_further) = match &mut self.further {
+            Some(further) if self.looks_further && further.steps < self.within.steps => (further, true),
+            _ => (&mut self.within, false),
         };
 
-        // Each pass tries to leave out every action, from last to first. One removal can make another
-        // possible, so the passes repeat until the path stops shrinking.
-        loop {
-            let length = path.len();
-            for index in (0..length).rev() {
-                let mut others = path.iter().take(index).chain(path.iter().skip(index + 1));
-                if let Some((found, shorter)) = self.follow(&mut others)
-                    && found.property == violation.property
-                {
-                    (violation, path) = (found, shorter);
-                }
-            }
-            if path.len() == length {
-                return (violation, path);
+        for _ in 0..WALKS_PER_TURN {
+            let steps_before = guide.steps;
+            let walked = guide.walk(steps_left);
+            steps_left -= guide.steps - steps_before;
+
+            self.has_failed = (self.check_walk)(is_further, &walked.path, walked.has_failed);
+            if self.has_failed || steps_left == 0 {
+                return;
             }
         }
     }
-
-    /// Takes those of the actions that are still possible, up to the first violation.
-    fn follow(&self, actions: &mut dyn Iterator<Item = &Action<N>>) -> Option<ViolatingPath<N>> {
-        let mut state = self.start.clone();
-        let mut path = Vec::new();
-        for wanted in actions {
-            let mut enabled = Vec::new();
-            self.enabled(&state, &mut enabled);
-
-            // Leaving out an earlier action may have changed this one, so a similar action can stand in for
-            // it.
-            let same = enabled.iter().find(|action| *action == wanted);
-            let Some(action) = same.or_else(|| enabled.iter().find(|action| is_alike(action, wanted))) else {
-                continue;
-            };
-            let Some(after) = self.successor(&state, action.clone()) else { continue };
-
-            path.push(action.clone());
-            if let Some(violation) = after.violation() {
-                return Some((violation.clone(), path));
-            }
-            state = after;
-        }
-        None
-    }
-}
-
-/// Returns whether both deliver the same kind of packet on the same link. Removing an action may change the
-/// content of later packets.
-fn is_alike<N: Node>(one: &Action<N>, other: &Action<N>) -> bool {
-    let address = |action: &Action<N>| match action {
-        Action::Deliver { packet, again } => Some((packet.from, packet.to, packet.kind(), *again)),
-        _ => None,
-    };
-    address(one).is_some() && address(one) == address(other)
 }

@@ -53,6 +53,12 @@
 //! any running node, or crashes or restarts a node. Any armed timer may fire at any time, unless the scope's
 //! network is synchronous ([`Scope::due`]).
 //!
+//! # Links like TCP
+//!
+//! If the node asks for them with [`Node::reconnected`](synod_protocol::Node::reconnected), two nodes get
+//! each other's messages once and in order. A restart breaks the node's connections, and each of
+//! [`Budget::drops`] breaks any one. Duplicates then concern only requests, and a node's messages to itself.
+//!
 //! # Random choices
 //!
 //! A step that calls [`Effects::choose`](synod_protocol::Effects::choose) has one successor for each
@@ -76,7 +82,7 @@
 //!
 //! # State space reductions, and why they are sound
 //!
-//! 1. *The network is a multiset in the order of digests.* Links keep no order (rule 5).
+//! 1. *The network is a multiset in the order of digests.* Ordinary links keep no order (rule 5).
 //! 2. *Timers and requests without effect are pruned, but deliveries never are.* A delivery removes the
 //!    packet, and makes the records that it waited for durable.
 //! 3. *Among equal packets, only the one that waits for the fewest records is delivered.* Every state that
@@ -115,7 +121,10 @@ pub use state::State;
 mod server;
 mod network;
 pub use network::{Content, Packet};
+mod connections;
 mod history;
+#[doc(hidden)]
+pub use history::Guarantee;
 pub use history::{Call, Promise};
 
 mod memo;
@@ -147,6 +156,9 @@ pub use engine::{
 mod bfs;
 mod erased;
 mod walks;
+mod simulation;
+mod guided;
+mod shrink;
 mod interleaved;
 #[doc(hidden)]
 pub use interleaved::WalkPlan;

@@ -3,6 +3,8 @@
 //! A packet enters the multiset as soon as a node outputs it, although it may leave only after the node's
 //! earlier disk writes (records) are durable. The model decides that lazily: the packet is pending, and a
 //! crash of its sender can remove it, until it or a later output is delivered.
+//!
+//! On a [connection](crate::connections), each packet also has its position in the queue of its direction.
 use std::{
     hash::{Hash, Hasher},
     sync::Arc,
@@ -61,6 +63,8 @@ pub(crate) struct InFlight<N: Node> {
     /// The position among the sender's pending outputs, from 1, or 0 once the packet was sent. It is tracked
     /// only if a crash chooses which outputs are sent.
     pub(crate) send_order: u32,
+    /// The position in the queue of its connection, from 1, or 0 on a link without order.
+    pub(crate) position: u32,
     pub(crate) copies: u32,
 }
 
@@ -80,14 +84,24 @@ impl<N: Node> Hash for Network<N> {
         for flight in &self.0 {
             state.write_u64(flight.packet.digest);
             state.write_u64(u64::from(flight.awaited_records) << 32 | u64::from(flight.copies));
-            state.write_u32(flight.send_order);
+            state.write_u64(u64::from(flight.position) << 32 | u64::from(flight.send_order));
         }
     }
 }
 
 impl<N: Node> InFlight<N> {
-    fn key(&self) -> (u64, u32, u32) {
-        (self.packet.digest, self.awaited_records, self.send_order)
+    /// Returns one copy of a packet that has left its sender.
+    pub(crate) fn sent(packet: Arc<Packet<N>>) -> Self {
+        InFlight { packet, awaited_records: 0, send_order: 0, position: 0, copies: 1 }
+    }
+
+    /// Returns whether both travel from the same sender to the same receiver.
+    pub(crate) fn shares_link(&self, other: &Self) -> bool {
+        (self.packet.from, self.packet.to) == (other.packet.from, other.packet.to)
+    }
+
+    fn key(&self) -> (u64, u32, u32, u32) {
+        (self.packet.digest, self.position, self.awaited_records, self.send_order)
     }
 }
 
@@ -100,8 +114,12 @@ impl<N: Node> Network<N> {
         self.0.is_empty()
     }
 
-    /// Returns one copy of each packet: the one that waits for the fewest records, which can reach every
-    /// state that the others can.
+    pub(crate) fn contains(&self, packet: &Packet<N>) -> bool {
+        self.0.iter().any(|flight| flight.packet.digest == packet.digest)
+    }
+
+    /// Returns one copy of each packet: the first on its connection, or else the one that waits for the
+    /// fewest records, which can reach every state that the others can.
     pub(crate) fn distinct(&self) -> impl Iterator<Item = &InFlight<N>> {
         self.0.chunk_by(|a, b| a.packet.digest == b.packet.digest).map(|copies| &copies[0])
     }
@@ -113,7 +131,30 @@ impl<N: Node> Network<N> {
         }
     }
 
-    /// Removes the copy of a packet that waits for the fewest records.
+    /// Adds a packet behind the others on its connection.
+    pub(crate) fn append(&mut self, flight: InFlight<N>) {
+        let ahead = self.0.iter().filter(|other| other.shares_link(&flight)).count();
+        self.add(InFlight { position: ahead as u32 + 1, ..flight });
+    }
+
+    /// Removes the packets between two nodes, in both directions.
+    pub(crate) fn clear_connection(&mut self, one: NodeId, other: NodeId) {
+        let (one, other) = (Place::Node(one), Place::Node(other));
+        let links = [(one, other), (other, one)];
+        self.0.retain(|flight| !links.contains(&(flight.packet.from, flight.packet.to)));
+    }
+
+    /// Removes the packets behind a missing one, because a connection has no gaps.
+    pub(crate) fn remove_behind_gaps(&mut self) {
+        let before = self.0.clone();
+        self.0.retain(|flight| {
+            let is_ahead =
+                |other: &&InFlight<N>| other.shares_link(flight) && other.position < flight.position;
+            before.iter().filter(is_ahead).count() as u32 == flight.position.saturating_sub(1)
+        });
+    }
+
+    /// Removes the copy of a packet that [`distinct`](Self::distinct) returns.
     pub(crate) fn remove_copy(&mut self, packet: &Packet<N>) -> Option<InFlight<N>> {
         let index = self.0.iter().position(|flight| flight.packet.digest == packet.digest)?;
         let flight = &mut self.0[index];
@@ -121,6 +162,12 @@ impl<N: Node> Network<N> {
         let removed = InFlight { copies: 1, ..flight.clone() };
         if flight.copies == 0 {
             self.0.remove(index);
+        }
+
+        if removed.position > 0 {
+            for behind in self.0.iter_mut().filter(|other| other.shares_link(&removed)) {
+                behind.position -= 1;
+            }
         }
         Some(removed)
     }

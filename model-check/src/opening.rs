@@ -69,14 +69,20 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     /// Delivers the packets for which `is_selected` holds. They are sorted by their addresses and not by
-    /// their digests, so that the order stays when the code changes.
+    /// their digests, so that the order stays when the code changes. On a connection, the packets ahead of a
+    /// selected one arrive first.
     fn deliver_round(&mut self, is_selected: &dyn Fn(&Packet<N>) -> bool) {
         let mut packets = Vec::new();
         let mut addresses = Vec::new();
-        for flight in self.start.network.iter().filter(|flight| is_selected(&flight.packet)) {
-            let packet = flight.packet.clone();
-            addresses.push((packet.from, packet.to, packet.kind()));
-            packets.push(packet);
+        let network = &self.start.network;
+        for flight in network.iter() {
+            let mut behind =
+                network.iter().filter(|other| other.shares_link(flight) && other.position > flight.position);
+            if is_selected(&flight.packet) || behind.any(|other| is_selected(&other.packet)) {
+                let packet = flight.packet.clone();
+                addresses.push((packet.from, packet.to, flight.position, packet.kind()));
+                packets.push(packet);
+            }
         }
 
         for index in sorted_indices(&addresses) {
@@ -115,7 +121,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 }
 
 /// Returns the indices of these addresses in sorted order.
-fn sorted_indices(addresses: &[(Place, Place, &'static str)]) -> Vec<usize> {
+fn sorted_indices(addresses: &[(Place, Place, u32, &'static str)]) -> Vec<usize> {
     let mut indices: Vec<usize> = (0..addresses.len()).collect();
     indices.sort_by_key(|index| addresses[*index]);
     indices

@@ -91,14 +91,16 @@ impl<N: Node> Scope<N> {
 pub enum Opening<N: Node> {
     /// Fires this timer of this node.
     Fire(NodeId, N::Timer),
-    /// Delivers all messages of this kind that are in flight to this node.
+    /// Delivers all messages of this kind that are in flight to this node. On a connection, the messages
+    /// ahead of them arrive too.
     Deliver(&'static str, NodeId),
     /// Delivers packets in rounds until none is in flight.
     Settle,
     /// Sends the next call of the script with this index to this node.
     Call(u8, NodeId),
     /// Drops all packets in flight to this node. This does not count as a loss for
-    /// [`Watch::settled`](crate::Watch::settled).
+    /// [`Watch::settled`](crate::Watch::settled). A connection that loses a packet breaks, and its notices
+    /// are then in flight.
     Lose(NodeId),
 }
 

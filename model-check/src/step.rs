@@ -285,6 +285,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             {
                 continue;
             }
+            // The node still uses a connection that has broken.
+            let connection = self.connection(packet);
+            if let Some((_, peer)) = connection
+                && self.awaits_notice(state, id, peer)
+            {
+                continue;
+            }
             has_output = true;
 
             // A node's outputs that a crash can still cut off are numbered from 1, and all others have 0.
@@ -295,12 +302,18 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             } else {
                 0
             };
-            state.network.add(InFlight {
+            let flight = InFlight {
                 packet: packet.clone(),
                 awaited_records: awaited_records.unwrap_or(0),
                 send_order,
+                position: 0,
                 copies: 1,
-            });
+            };
+            if connection.is_some() {
+                state.network.append(flight);
+            } else {
+                state.network.add(flight);
+            }
         }
         has_output
     }

@@ -74,7 +74,7 @@ pub(crate) fn representative(state: &AnyState) -> AnyState {
 
 /// Returns all permutations of the nodes except the identity.
 fn permutations(state: &AnyState) -> Vec<Permutation> {
-    Permutation::all(state.0.details().nodes()).split_off(1)
+    Permutation::all(state.0.nodes()).split_off(1)
 }
 
 fn renamed(state: &AnyState, permutation: &Permutation) -> Option<AnyState> {
@@ -87,5 +87,5 @@ fn fingerprint(state: &AnyState) -> u64 {
 
 /// Returns the index and successor of each action that changes the state.
 fn steps(state: &AnyState) -> impl Iterator<Item = (usize, AnyState)> {
-    (0..state.0.action_count()).filter_map(|index| Some((index, state.0.successor(index)?)))
+    (0..state.0.details().action_count()).filter_map(|index| Some((index, state.0.successor(index)?)))
 }

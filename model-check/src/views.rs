@@ -73,7 +73,12 @@ impl<N: Node> Views<N> {
 
         let mut packets = Vec::new();
         for flight in state.network.iter() {
-            packets.extend(vec![self.packet(&flight.packet); flight.copies as usize]);
+            let Packet { from, to, .. } = *flight.packet;
+            let text = match flight.position {
+                0 => self.packet(&flight.packet),
+                nth => format!("{} → {}, #{nth:<2} {}", from.name(), to.name(), self.content(&flight.packet)),
+            };
+            packets.extend(vec![text; flight.copies as usize]);
         }
         packets.sort();
         sections.push(("in flight".to_owned(), packets));

@@ -1,198 +1,189 @@
-//! Random walks from the initial state to a terminal one. They go deeper than an exhaustive search, but are
-//! incomplete.
+//! One random walk, which spreads its faults over its path.
 //!
-//! stateright has random walks, too. But it adds an action to the path even if the action changes nothing, as
-//! many do here, and then cannot follow the path again.
-use std::{
-    mem,
-    sync::{
-        Mutex,
-        atomic::{AtomicBool, AtomicU64, Ordering},
-    },
-};
+//! With uniform choices, a walk would spend its budget before there is anything for a crash to damage, and
+//! would eventually deliver every message. So a walk mostly delivers messages, and draws a [`Style`] that
+//! says how often something else comes between them. It also holds back the messages of one node, or of some
+//! links, as a partition does.
+use synod_protocol::{NodeId, Place, mix64};
 
-use synod_protocol::mix64;
+use crate::erased::{AnyState, Kind, Move};
 
-use crate::{
-    Limits,
-    engine::{Counts, Progress, SearchResult},
-    erased::AnyState,
-    threads::{lock, on_threads},
-};
+/// The kinds of action that interrupt the deliveries.
+const STIMULI: [Kind; 5] = [Kind::Timer, Kind::Call, Kind::Restart, Kind::Crash, Kind::NetworkFault];
 
-/// The state that the threads of one search share.
-struct Walks<'a> {
-    /// The initial state.
-    start: &'a AnyState,
-    seed: u64,
-    limits: &'a Limits,
-    /// The callback receives the counts after a walk, and returns `false` to stop the search.
-    progress: &'a Progress<'a>,
-    /// The number of walks that all threads have started, which is also the number of the next one.
-    started: AtomicU64,
-    generated: AtomicU64,
-    max_depth: AtomicU64,
-    stop: AtomicBool,
-    /// The number of the first walk that found a violation, and its path.
-    first_failure: Mutex<Option<(u64, Vec<usize>)>>,
+/// Pseudo-random numbers that are the same on every machine.
+pub(crate) struct Random(u64);
+
+impl Random {
+    pub(crate) fn new(seed: u64) -> Random {
+        Random(mix64(seed))
+    }
+
+    pub(crate) fn bits(&mut self) -> u64 {
+        self.0 = mix64(self.0);
+        self.0
+    }
+
+    pub(crate) fn below(&mut self, limit: usize) -> usize {
+        (self.bits() % limit as u64) as usize
+    }
+
+    pub(crate) fn one_in(&mut self, count: usize) -> bool {
+        self.below(count) == 0
+    }
+
+    fn pick(&mut self, values: &[usize]) -> usize {
+        values[self.below(values.len())]
+    }
 }
 
-/// Walks until it finds a violation or reaches a limit. The first failing walk is the same for any number of
-/// threads.
-pub(crate) fn search(
-    start: &AnyState,
-    seed: u64,
-    threads: usize,
-    limits: &Limits,
-    progress: &Progress<'_>,
-) -> SearchResult {
-    let walks = Walks::new(start, seed, limits, progress);
-    on_threads(threads, &|| walks.walk_until_stopped(&mut |_| true));
-    walks.into_result()
+/// The rates of one walk. Each number n stands for a chance of one in n at each step.
+struct Style {
+    /// The rate of each of the [`STIMULI`].
+    stimuli: [usize; STIMULI.len()],
+    /// The rate at which a node crashes that has just written a record.
+    crash_after_write: usize,
+    new_partition: usize,
 }
 
-/// Searches on one thread. `should_continue` receives the action indices of each walk without a violation,
-/// and returns `false` to stop.
-pub(crate) fn search_checking_paths(
-    start: &AnyState,
-    seed: u64,
-    limits: &Limits,
-    progress: &Progress<'_>,
-    should_continue: &mut dyn FnMut(&[usize]) -> bool,
-) -> SearchResult {
-    let walks = Walks::new(start, seed, limits, progress);
-    walks.walk_until_stopped(should_continue);
-    walks.into_result()
+impl Style {
+    fn draw(random: &mut Random) -> Style {
+        let timer = random.pick(&[8, 32, 128]);
+        let call = random.pick(&[4, 16, 64]);
+        let restart = random.pick(&[2, 8, 32]);
+        let crash = random.pick(&[32, 128, 512]);
+        let network_fault = random.pick(&[16, 64, 256]);
+        Style {
+            stimuli: [timer, call, restart, crash, network_fault],
+            crash_after_write: random.pick(&[4, 8, 32]),
+            new_partition: random.pick(&[8, 32, 128]),
+        }
+    }
 }
 
-/// Takes the walk with this number. Returns its action indices, and whether it ends in a violation.
-pub(crate) fn single(start: &AnyState, number: u64, max_depth: u64) -> (Vec<usize>, bool) {
-    let seed = 0;
-    let limits = Limits { depth: Some(max_depth), ..Limits::default() };
-    let walks = Walks::new(start, seed, &limits, &|_| true);
-    let path = walks.walk(number);
-    (path, walks.into_result().path.is_some())
+/// The messages that a walk holds back for now.
+#[derive(Clone, Copy)]
+enum Partition {
+    Healed,
+    /// This node neither hears its peers nor is heard.
+    CutOff(NodeId),
+    /// A hash with this seed selects a quarter of the links, each in one direction.
+    SlowLinks(u64),
 }
 
-impl<'a> Walks<'a> {
-    fn new(start: &'a AnyState, seed: u64, limits: &'a Limits, progress: &'a Progress<'a>) -> Self {
-        Walks {
-            start,
-            seed,
-            limits,
-            progress,
-            started: AtomicU64::new(0),
-            generated: AtomicU64::new(1),
-            max_depth: AtomicU64::new(0),
-            stop: AtomicBool::new(false),
-            first_failure: Mutex::new(None),
+impl Partition {
+    fn draw(random: &mut Random, nodes: u32) -> Partition {
+        match random.below(4) {
+            0 => Partition::Healed,
+            1 => Partition::SlowLinks(random.bits()),
+            _ => Partition::CutOff(NodeId(1 + random.below(nodes.max(1) as usize) as u32)),
         }
     }
 
-    fn into_result(self) -> SearchResult {
-        let path = mem::take(&mut *lock(&self.first_failure)).map(|(_, path)| path);
-        SearchResult { counts: self.counts(), path, is_exhausted: false, goal_paths: Vec::new() }
+    fn holds_back(self, action: &Move) -> bool {
+        let (Some(Place::Node(from)), Some(to)) = (action.from, action.node) else { return false };
+        match self {
+            Partition::Healed => false,
+            Partition::CutOff(node) => from != to && (node == from || node == to),
+            Partition::SlowLinks(seed) => {
+                mix64(seed ^ (u64::from(from.0) << 32 | u64::from(to.0))).is_multiple_of(4)
+            }
+        }
+    }
+}
+
+/// A step that a walk has taken.
+pub(crate) struct Step {
+    /// The index of the action among those of the state before.
+    pub(crate) index: usize,
+    /// The node that the action concerns, if there is just one.
+    pub(crate) node: Option<NodeId>,
+}
+
+/// A walk in progress.
+pub(crate) struct Walk {
+    pub(crate) state: AnyState,
+    random: Random,
+    style: Style,
+    partition: Partition,
+    /// The node that wrote a record in the last step.
+    writer: Option<NodeId>,
+}
+
+impl Walk {
+    pub(crate) fn new(state: AnyState, seed: u64) -> Walk {
+        let mut random = Random::new(seed);
+        let style = Style::draw(&mut random);
+        let partition = Partition::draw(&mut random, state.0.nodes());
+        Walk { state, random, style, partition, writer: None }
     }
 
-    fn walk_until_stopped(&self, should_continue: &mut dyn FnMut(&[usize]) -> bool) {
-        while !self.stop.load(Ordering::Relaxed) {
-            let number = self.started.fetch_add(1, Ordering::Relaxed);
-            // Walks with lower numbers still run to their end. One of them may fail too, and the lowest
-            // number wins whichever thread finishes first.
-            if self.has_earlier_failure(number) {
-                return;
-            }
+    pub(crate) fn has_failed(&self) -> bool {
+        self.state.0.violation().is_some()
+    }
 
-            let path = self.walk(number);
-            self.max_depth.fetch_max(path.len() as u64, Ordering::Relaxed);
-            let has_violation = lock(&self.first_failure).is_some();
-            // If the initial state has no actions, every walk is empty.
-            if path.is_empty()
-                || !(self.progress)(self.counts())
-                || !(has_violation || should_continue(&path))
+    /// Takes one action. Returns `None` if none is left that changes anything.
+    pub(crate) fn step(&mut self) -> Option<Step> {
+        if self.random.one_in(self.style.new_partition) {
+            self.partition = Partition::draw(&mut self.random, self.state.0.nodes());
+        }
+
+        let mut candidates = self.state.0.moves();
+        while !candidates.is_empty() {
+            let chosen = self.choose(&candidates);
+            let Move { index, node, .. } = candidates.swap_remove(chosen);
+            // An action that changes nothing has no successor, so the walk draws another.
+            let Some(after) = self.state.0.successor(index) else { continue };
+
+            self.writer =
+                node.filter(|id| after.0.unsynced_records(*id) > self.state.0.unsynced_records(*id));
+            self.state = after;
+            return Some(Step { index, node });
+        }
+        None
+    }
+
+    /// Returns the position of the next action among the candidates, of which there is at least one.
+    fn choose(&mut self, candidates: &[Move]) -> usize {
+        if let Some(writer) = self.writer.take()
+            && self.random.one_in(self.style.crash_after_write)
+            && let Some(crash) =
+                self.pick(candidates, &|action| action.kind == Kind::Crash && action.node == Some(writer))
+        {
+            return crash;
+        }
+
+        for (kind, rate) in STIMULI.into_iter().zip(self.style.stimuli) {
+            if self.random.one_in(rate)
+                && let Some(stimulus) = self.pick(candidates, &|action| action.kind == kind)
             {
-                self.stop.store(true, Ordering::Relaxed);
+                return stimulus;
             }
         }
-    }
 
-    /// Takes the walk with this number, and returns its action indices.
-    ///
-    /// With uniform choices, a walk would spend its budget of faults before there is anything for a crash to
-    /// damage, and would eventually deliver every message. So only some steps pick among all actions. The
-    /// others deliver a message on a fast link, if there is one.
-    fn walk(&self, number: u64) -> Vec<usize> {
-        let mut state = self.start.clone();
-        let mut path = Vec::new();
-        let mut random = mix64(self.seed ^ mix64(number));
-
-        // On average, one step in 1, 2, 4 or 8 picks among all actions.
-        let unrestricted_one_in = 1 << (random % 4);
-        let has_slow_links = (random >> 8) & 1 == 1;
-        // In half of the walks, a hash makes a quarter of the network's links slow.
-        let is_slow = |link: u64| has_slow_links && mix64(link ^ mix64(number)).is_multiple_of(4);
-        // Faults, timers and requests have no link.
-        let is_fast_delivery =
-            |state: &AnyState, index: usize| state.0.link(index).is_some_and(|link| !is_slow(link));
-
-        while !self.is_at_limit(path.len() as u64) {
-            // The indices of the candidate actions.
-            let mut actions: Vec<usize> = (0..state.0.action_count()).collect();
-            random = mix64(random);
-            if !random.is_multiple_of(unrestricted_one_in)
-                && actions.iter().any(|index| is_fast_delivery(&state, *index))
-            {
-                actions.retain(|index| is_fast_delivery(&state, *index));
+        loop {
+            let partition = self.partition;
+            let arrives = |action: &Move| action.kind == Kind::Delivery && !partition.holds_back(action);
+            if let Some(delivery) = self.pick(candidates, &arrives) {
+                return delivery;
             }
 
-            let (action, after) = loop {
-                if actions.is_empty() {
-                    return path;
+            // The cluster is idle. The kind is drawn first, because the kind with the most actions would
+            // otherwise crowd out the others. One more outcome moves the partition.
+            match STIMULI.get(self.random.below(STIMULI.len() + 1)) {
+                Some(kind) => {
+                    if let Some(stimulus) = self.pick(candidates, &|action| action.kind == *kind) {
+                        return stimulus;
+                    }
                 }
-                random = mix64(random);
-                let action = actions.swap_remove((random % actions.len() as u64) as usize);
-                // An action that changes nothing has no successor, so the walk draws another.
-                if let Some(after) = state.0.successor(action) {
-                    break (action, after);
-                }
-            };
-
-            path.push(action);
-            state = after;
-            self.generated.fetch_add(1, Ordering::Relaxed);
-            if state.0.violation().is_some() {
-                self.record_violation(number, path.clone());
-                return path;
+                None => self.partition = Partition::draw(&mut self.random, self.state.0.nodes()),
             }
         }
-        path
     }
 
-    fn is_at_limit(&self, depth: u64) -> bool {
-        let has_enough_states =
-            self.limits.states.is_some_and(|max| self.generated.load(Ordering::Relaxed) >= max);
-        if has_enough_states {
-            self.stop.store(true, Ordering::Relaxed);
-        }
-        has_enough_states || self.limits.depth.is_some_and(|max_depth| depth >= max_depth)
-    }
-
-    fn record_violation(&self, number: u64, path: Vec<usize>) {
-        let mut found = lock(&self.first_failure);
-        if found.as_ref().is_none_or(|(first, _)| number < *first) {
-            *found = Some((number, path));
-        }
-    }
-
-    fn has_earlier_failure(&self, number: u64) -> bool {
-        let found = lock(&self.first_failure);
-        found.as_ref().is_some_and(|(first, _)| number > *first)
-    }
-
-    /// Walks do not remember the states that they have seen, so each generated state counts as a different
-    /// one.
-    fn counts(&self) -> Counts {
-        let generated = self.generated.load(Ordering::Relaxed);
-        Counts { generated, unique: generated, depth: self.max_depth.load(Ordering::Relaxed) }
+    /// Returns the position of a random one among the selected candidates.
+    fn pick(&mut self, candidates: &[Move], is_selected: &dyn Fn(&Move) -> bool) -> Option<usize> {
+        let selected: Vec<usize> = (0..candidates.len()).filter(|at| is_selected(&candidates[*at])).collect();
+        (!selected.is_empty()).then(|| self.random.pick(&selected))
     }
 }

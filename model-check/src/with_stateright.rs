@@ -1,7 +1,7 @@
-//! Adapts a cluster to stateright's `Model`, for its depth-first search and its Explorer, a web page for
+//! Adapts a cluster to stateright's `Model`, for its searches and its Explorer, a web page for
 //! browsing states.
 //!
-//! Both are large, so they are compiled only once, for the type-erased [`AnyCluster`], whose actions are
+//! These are large, so they are compiled only once, for the type-erased [`AnyCluster`], whose actions are
 //! indices into a state's list of enabled actions.
 use std::{
     fmt,
@@ -32,7 +32,8 @@ use crate::{
 pub(crate) trait Details {
     /// Returns the coverage goals that the last step reached, as bits.
     fn reached_goals(&self) -> u64;
-    fn nodes(&self) -> u32;
+    /// Returns the number of enabled actions.
+    fn action_count(&self) -> usize;
     fn fingerprint(&self) -> u64;
     fn hash(&self, hasher: &mut dyn Hasher);
     fn describe(&self) -> String;
@@ -49,8 +50,8 @@ impl<N: Node, W: Watch<N>> Details for ClusterState<N, W> {
         self.state.reached_goals
     }
 
-    fn nodes(&self) -> u32 {
-        self.cluster.scope.nodes
+    fn action_count(&self) -> usize {
+        self.enabled().len()
     }
 
     fn fingerprint(&self) -> u64 {
@@ -83,10 +84,18 @@ impl<N: Node, W: Watch<N>> Details for ClusterState<N, W> {
     }
 }
 
+/// The searches of stateright.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Order {
+    BreadthFirst,
+    DepthFirst { symmetry: bool },
+}
+
 /// A cluster of any algorithm, as a model for stateright.
 pub(crate) struct AnyCluster {
     start: AnyState,
     properties: Properties,
+    order: Order,
     /// The depth limit. stateright's own limit would not check the states at that depth.
     depth_limit: Option<u64>,
     /// Whether stateright itself reports the coverage goals, as it does in the Explorer.
@@ -164,7 +173,7 @@ impl fmt::Debug for AnyAction {
 }
 
 impl AnyCluster {
-    fn new(start: AnyState, properties: Properties, limits: &Limits) -> AnyCluster {
+    fn new(start: AnyState, properties: Properties, order: Order, limits: &Limits) -> AnyCluster {
         let stop = StopCondition {
             states_left: limits.states.unwrap_or(u64::MAX).into(),
             ..StopCondition::default()
@@ -172,6 +181,7 @@ impl AnyCluster {
         AnyCluster {
             start,
             properties,
+            order,
             depth_limit: limits.depth,
             reports_goals: false,
             stop: Arc::new(stop),
@@ -193,11 +203,13 @@ impl Model for AnyCluster {
     }
 
     fn actions(&self, StateAtDepth { state, depth, .. }: &StateAtDepth, actions: &mut Vec<AnyAction>) {
-        if self.stop.states_left.fetch_sub(1, Ordering::Relaxed) == 0 {
+        let action_count = state.0.details().action_count();
+        // One expansion adds many states to the queue of a breadth-first search, so there each action counts.
+        let cost = if self.order == Order::BreadthFirst { action_count as u64 } else { 1 };
+        if self.stop.states_left.fetch_sub(cost, Ordering::Relaxed) < cost {
             self.stop.is_requested.store(true, Ordering::Relaxed);
         }
 
-        let action_count = state.0.action_count();
         // Offering no actions ends the search here. It is incomplete only if the state had successors.
         if self.depth_limit == Some(*depth) || self.stop.is_requested.load(Ordering::Relaxed) {
             if action_count > 0 {
@@ -230,7 +242,7 @@ impl Model for AnyCluster {
     fn as_svg(&self, path: Path<StateAtDepth, AnyAction>) -> Option<String> {
         let event = |action: &AnyAction| action.state.0.details().event(action.action_index);
         let events: Vec<Event> = path.into_actions().iter().map(event).collect();
-        Some(sequence_diagram(self.start.0.details().nodes(), &events))
+        Some(sequence_diagram(self.start.0.nodes(), &events))
     }
 }
 
@@ -240,9 +252,6 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     type Action = Action<N>;
 
     fn init_states(&self) -> Vec<State<N, W>> {
-        // An algorithm that has a message for reconnections needs links like TCP, which the model checker
-        // does not provide.
-        assert!(N::reconnected(&self.scope.config).is_none(), "{}", crate::CheckError::NeedsConnections);
         vec![self.start.clone()]
     }
 
@@ -285,6 +294,16 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
 const PROBED_STATES: u64 = 2_000;
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
+    /// Lets stateright do the search of [`Engine::Bfs`](crate::Engine::Bfs), without walks. The limit of
+    /// states then also counts repeated ones. On several threads, stateright does not finish a level before
+    /// it begins the next, so it gets one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn searched_by_stateright(mut self) -> Self {
+        self.uses_stateright = true;
+        self
+    }
+
     /// Keeps only the `required` goals, and those that a short search reaches. stateright fails a model with
     /// an unreached goal, but correct code need not reach them all: a node without records never loses one.
     #[doc(hidden)]
@@ -381,25 +400,24 @@ fn stateright_properties<M: HasProperties>(model: &M) -> Vec<Property<M>> {
 /// How often `progress` is asked whether the search is to go on.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Runs stateright's depth-first search until the first violation or a limit.
+/// Runs one of stateright's searches until the first violation or a limit.
 ///
 /// # Errors
 /// Fails if `symmetry` is set and the algorithm distinguishes its nodes by id.
-pub(crate) fn depth_first(
+pub(crate) fn search(
     start: AnyState,
     properties: Properties,
-    symmetry: bool,
+    order: Order,
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
 ) -> Result<SearchResult, CheckError> {
+    let symmetry = order == Order::DepthFirst { symmetry: true };
     if symmetry {
         symmetry_core::check_symmetry(&start)?;
     }
 
-    let always = properties.always.clone();
-    let model = AnyCluster::new(start, properties, limits);
-    let stop = model.stop.clone();
+    let model = AnyCluster::new(start, properties, order, limits);
     let mut builder = model.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures);
     if symmetry {
         builder = builder.symmetry_fn(|reached| StateAtDepth {
@@ -408,7 +426,16 @@ pub(crate) fn depth_first(
         });
     }
 
-    let mut checker = builder.spawn_dfs();
+    Ok(match order {
+        Order::BreadthFirst => finish(builder.spawn_bfs(), progress),
+        Order::DepthFirst { .. } => finish(builder.spawn_dfs(), progress),
+    })
+}
+
+/// Waits for a search to end, and returns its result.
+fn finish(mut checker: impl Checker<AnyCluster> + Sync, progress: &Progress<'_>) -> SearchResult {
+    let stop = checker.model().stop.clone();
+    let always = checker.model().properties.always.clone();
     let workers = checker.handles();
     let counts = || Counts {
         generated: checker.state_count() as u64,
@@ -430,7 +457,7 @@ pub(crate) fn depth_first(
 
     let counts = counts();
     let is_exhausted = path.is_none() && !is_truncated;
-    Ok(SearchResult { counts, path, is_exhausted, goal_paths: Vec::new() })
+    SearchResult { counts, path, is_exhausted, goal_paths: Vec::new() }
 }
 
 /// Waits for the workers of a search, and asks them to stop once `should_continue` returns false. A worker's
@@ -463,6 +490,6 @@ fn join_workers(
 
 /// Serves the Explorer until the process ends.
 pub(crate) fn serve(start: AnyState, properties: Properties, addresses: &[SocketAddr]) {
-    let model = AnyCluster { reports_goals: true, ..AnyCluster::new(start, properties, &Limits::default()) };
-    model.checker().serve(addresses);
+    let model = AnyCluster::new(start, properties, Order::BreadthFirst, &Limits::default());
+    AnyCluster { reports_goals: true, ..model }.checker().serve(addresses);
 }

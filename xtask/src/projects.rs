@@ -8,7 +8,7 @@ use crate::command::{built_for_tests, cargo, root, run_checked, target};
 
 /// The options of `synod new`, each with all features that such a project may turn on.
 const PROJECTS: [(&str, &str); 3] = [
-    ("--copy", "program,spec,synod/nodes,synod/library"),
+    ("--copy", "program,spec,stateright,synod/nodes,synod/library"),
     ("--copy --library", "program,synod/spec,synod/nodes"),
     ("--copy --algorithms", "program,spec,synod/nodes,synod/library,synod/algorithms"),
 ];

@@ -218,6 +218,7 @@ Examples:
   synod check raft --budget crashes=2,timers=3        allow more faults than the scope does
   synod check raft --show a-node-came-back            the shortest path to an event
   synod check raft --engine simulation --timeout 60s  random walks, for depths that no exhaustive search reaches
+  synod check raft --scope large --look-further       let the walks try more timers and crashes than the budget
   synod check raft --can-recover --budget drops=1     also look for a state in which the cluster is stuck
   synod check 2pc --scope three --non-blocking        show that 2PC blocks while its coordinator is down
   synod check raft --explore 127.0.0.1:3000           browse the state space in stateright's Explorer
@@ -257,6 +258,11 @@ pub(crate) struct CheckArgs {
     /// walks [default: bfs, interleaved with random walks]
     #[arg(long, value_name = "ENGINE", value_parser = ["bfs", "dfs", "simulation"])]
     pub engine: Option<String>,
+
+    /// If the search is too large to finish, let half of the random walks try 7 more timers and 1 more crash,
+    /// within the algorithm's fault model [default: only for an algorithm without scopes, without --budget]
+    #[arg(long, conflicts_with_all = ["engine", "explore", "show"])]
+    pub look_further: bool,
 
     /// Check that the healed cluster answers its calls, finishes its work and converges, from every quiescent
     /// state

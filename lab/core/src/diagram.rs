@@ -21,9 +21,11 @@ use synod_protocol::{
 
 use crate::{simulated::Simulated, styles::count, summary::without_down_nodes};
 
+mod divergence;
 mod layout;
 pub(crate) mod unsynced;
 
+use divergence::Divergence;
 use unsynced::{Output, Unsynced};
 
 /// A message may carry a whole log, so its text is cut after this many characters. The events that follow it
@@ -34,13 +36,15 @@ const MAX_INPUT: usize = 400;
 pub struct Diagram<A> {
     /// The rows that were drawn so far.
     pub rows: Rows,
+    /// Whether the diagram compares the replicas after each step, to show where they came to differ.
+    pub(crate) follows_divergence: bool,
     algorithm: PhantomData<fn() -> A>,
 }
 
 /// A derive would require `A: Clone`.
 impl<A> Clone for Diagram<A> {
     fn clone(&self) -> Self {
-        Diagram { rows: self.rows.clone(), algorithm: PhantomData }
+        Diagram { rows: self.rows.clone(), ..*self }
     }
 }
 
@@ -60,6 +64,7 @@ pub struct Rows {
     /// Follows each output and the records of its step, to explain a message that outlives a record which a
     /// crash lost.
     pub(crate) unsynced: Unsynced,
+    divergence: Divergence,
     /// The node of the first crash that lost a record.
     pub(crate) first_to_lose_records: Option<NodeId>,
     /// The row in which the liveness phase began, and the nodes that it cut off. `None` once all nodes are
@@ -113,13 +118,14 @@ impl<A: Simulated> Diagram<A> {
             is_answered: false,
             rows: Vec::new(),
             unsynced: Unsynced::default(),
+            divergence: Divergence::default(),
             first_to_lose_records: None,
             liveness_phase: None,
             is_stalled: false,
             old_disk_of: None,
             replay_verdicts: Verdicts::default(),
         };
-        Diagram { rows, algorithm: PhantomData }
+        Diagram { rows, follows_divergence: false, algorithm: PhantomData }
     }
 
     /// Describes a node's step, and leaves the drawing to [`Rows`].
@@ -230,6 +236,15 @@ impl<A: Simulated> Observer<A::Node> for Diagram<A> {
             _ => {}
         }
         self.follow_outputs(step, (self.rows.len() > row).then_some(row));
+
+        // The algorithm's comparison may expect every node to be up, as all are when convergence is judged.
+        if self.follows_divergence
+            && self.rows.len() > row
+            && self.rows.is_up.iter().all(|is_up| *is_up)
+            && let Some(disagreement) = A::disagreement()
+        {
+            self.rows.note_difference(disagreement(nodes.correct()));
+        }
         Ok(())
     }
 }

@@ -11,7 +11,7 @@
 use std::sync::atomic::Ordering;
 
 use synod_model_check::{
-    ActionPath, Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Progress, Promise,
+    ActionPath, Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Guarantee, Progress,
 };
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
 use synod_protocol::{
@@ -19,7 +19,7 @@ use synod_protocol::{
     verdicts::{Verdict, Verdicts},
 };
 
-pub use crate::data::model_check::{CheckReport, Exploration, Found, OptionError, Options};
+pub use crate::data::model_check::{CheckReport, Exploration, Found, FurtherWalks, OptionError, Options};
 use crate::{
     byzantine,
     simulated::{Simulated, invariant_names},
@@ -173,18 +173,30 @@ fn list_scopes<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
 
 /// Builds the model of a scope, with the check of the algorithm's consistency guarantee.
 pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) -> Cluster<A::Node, M> {
-    let promise = Promise { name: A::promise().property(), judge: |calls| promise_violation::<A>(calls) };
-    Cluster::new(scope, if A::promise().is_nothing() { None } else { Some(promise) })
+    let guarantee = Guarantee::Fallible(A::promise().property(), |calls| promise_violation::<A>(calls));
+    Cluster::with_guarantee(scope, if A::promise().is_nothing() { None } else { Some(guarantee) })
+}
+
+/// Refuses an algorithm whose nodes wrap a third-party library, because every search copies nodes.
+pub(crate) fn require_clones<A: Simulated>() -> Result<(), String> {
+    if A::CAN_BE_CLONED {
+        return Ok(());
+    }
+    Err("the model checker copies nodes, and a node that runs a library cannot be copied: test it with a sweep".into())
 }
 
 /// Returns the violation if these calls break the algorithm's consistency guarantee.
-fn promise_violation<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
+///
+/// # Errors
+/// The checker of the guarantee reached no verdict, for this reason.
+fn promise_violation<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Result<Option<Violation>, String> {
     // The model has no time, so each position in the order of events becomes one millisecond.
     let history: Vec<_> =
         calls.iter().map(|call| call.to_owned_at(|position| Time(position * 1_000_000))).collect();
     match verdict::history_verdict::<A>(&history) {
-        HistoryVerdict::Violated(violation) => Some(violation),
-        HistoryVerdict::Consistent | HistoryVerdict::Undecided => None,
+        HistoryVerdict::Violated(violation) => Ok(Some(violation)),
+        HistoryVerdict::Consistent => Ok(None),
+        HistoryVerdict::Undecided(why) => Err(format!("its checker reached no verdict on a history: {why}")),
     }
 }
 
@@ -293,8 +305,11 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
 pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, OptionError> {
     let (scope, faults) = own_scope::<A>(options)?;
     let cluster = cluster::<A, A::Memory>(scope).with_faults(faults).with_symmetry(A::SYMMETRY);
-    let (checked, _goal_path) =
+    let coverage = cluster.coverage();
+    let (mut checked, _goal_path) =
         cluster.check_with_goal_path(NO_GOAL, options.engine, options.threads, &options.limits, &|_| true)?;
+    // `Checked` has no other way to say that it proves nothing.
+    checked.is_exhausted &= coverage.undecided().is_none();
     Ok(checked)
 }
 
@@ -382,6 +397,8 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
+    require_clones::<A>().map_err(OptionError::unsupported)?;
+
     // The report lists each limit by name. A wipe is a crash that also erases the disk.
     let mut budget = scope.budget.parts().to_vec();
     if faults.wipes > 0 {
@@ -389,13 +406,17 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     }
     let restrictions = if scope.budget.crashes > 0 { faults::describe(&faults) } else { String::new() };
 
-    let mut cluster =
-        cluster::<A, M>(scope.clone()).with_faults(faults).with_symmetry(symmetry).with_walks(extra.walks);
-    if const { M::ALWAYS.is_empty() } && options.engine != (Engine::Dfs { symmetry: true }) {
-        cluster = invariants::with_stateless::<A, M>(cluster);
-    }
-    let cluster =
-        recovery::with_recovery::<A, M>(cluster, extra.recovery).map_err(OptionError::unsupported)?;
+    let build = |budget: Budget| {
+        let scope = Scope { budget, ..scope.clone() };
+        let mut cluster = cluster::<A, M>(scope).with_faults(faults.clone()).with_symmetry(symmetry);
+        if const { M::ALWAYS.is_empty() } && options.engine != (Engine::Dfs { symmetry: true }) {
+            cluster = invariants::with_stateless::<A, M>(cluster);
+        }
+        recovery::with_recovery::<A, M>(cluster, extra.recovery).map_err(OptionError::unsupported)
+    };
+    let further_budget = if extra.looks_further { faults::further_budget::<A>(&scope) } else { None };
+    let further = further_budget.map(build).transpose()?;
+    let cluster = build(scope.budget)?.with_walks(extra.walks).with_further(further);
     let coverage = cluster.coverage();
     let opening_steps = cluster.opening().len() as u64;
 
@@ -434,10 +455,16 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         found: found_violation,
         shown: run_to_goal,
         walk_steps: coverage.walk_steps(),
+        further: further_budget.and_then(|budget| FurtherWalks::of(budget, &coverage)),
+        has_undecided_history: coverage.undecided().is_some(),
         calls_never_made: calls_never_made::<A>(&scope, &coverage),
     };
 
     let promise = A::promise();
+    if let Some(why) = coverage.undecided() {
+        report.mark_unchecked(promise.property(), &why);
+    }
+
     let has_settled = has_settled.load(Ordering::Relaxed);
     let search_summary = synod_model_check::Search::new(scope.budget, has_settled, &report.sometimes);
     // A property that the search never exercised holds vacuously, so it must not be reported as checked.

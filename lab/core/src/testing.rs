@@ -15,6 +15,7 @@ mod model;
 mod model_check;
 mod determinism;
 mod report;
+mod smaller_budget;
 mod steps;
 mod swept;
 pub use explored::{SearchLimits, explored};

@@ -116,7 +116,7 @@ impl CheckedRun {
             Some(HistoryVerdict::Violated(violation)) => (Some(violation.into()), false),
             Some(history) => (
                 liveness::failure::<A>(&outcome.liveness, &liveness::unanswered(config, outcome)),
-                matches!(history, HistoryVerdict::Undecided)
+                matches!(history, HistoryVerdict::Undecided(_))
                     || matches!(outcome.liveness, Liveness::TooFewLeft { .. })
                     || was_cut_short,
             ),
@@ -142,7 +142,8 @@ impl CheckedRun {
 /// The verdict on what clients saw.
 pub(crate) enum HistoryVerdict {
     Consistent,
-    Undecided,
+    /// The checker gave up for this reason.
+    Undecided(String),
     Violated(Violation),
 }
 
@@ -152,7 +153,7 @@ impl HistoryVerdict {
     pub(crate) fn result(&self) -> Judged {
         match self {
             HistoryVerdict::Consistent => Judged::Kept(String::new()),
-            HistoryVerdict::Undecided => Judged::Undecided("the history is too hard to check".to_owned()),
+            HistoryVerdict::Undecided(_) => Judged::Undecided("the history is too hard to check".to_owned()),
             HistoryVerdict::Violated(violation) => Judged::Broken(violation.message().to_owned()),
         }
     }
@@ -184,7 +185,7 @@ fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut An
             ))
         }
         Ok(Judged::Kept(_)) => HistoryVerdict::Consistent,
-        Ok(Judged::Undecided(_)) => HistoryVerdict::Undecided,
+        Ok(Judged::Undecided(why)) => HistoryVerdict::Undecided(why),
     }
 }
 
@@ -371,7 +372,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     /// Returns the violation in the clients' history, if any.
     fn verdict(&self, calls: &[ClientCall<A::Node>]) -> Option<Violation> {
         match history_verdict::<A>(calls) {
-            HistoryVerdict::Consistent | HistoryVerdict::Undecided => None,
+            HistoryVerdict::Consistent | HistoryVerdict::Undecided(_) => None,
             HistoryVerdict::Violated(violation) => Some(violation),
         }
     }

@@ -26,7 +26,7 @@ use build_dir::Build;
 use manifests::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "80bb256";
+const RELEASE: &str = "c4c185c";
 
 fn main() -> ExitCode {
     command::exit(run().map(|()| ExitCode::SUCCESS))

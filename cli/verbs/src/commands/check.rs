@@ -102,6 +102,7 @@ fn extra_options(args: &CheckArgs) -> ExtraOptions {
     if args.engine.is_none() && args.show.is_none() {
         extra.walks = Some(WalkPlan { steps: 10_000_000, min_states: 300_000, outlasts_search: false });
     }
+    extra.looks_further = args.look_further;
 
     if args.non_blocking {
         extra.recovery = Some(Recovery::NonBlocking);

@@ -157,6 +157,7 @@ The first build takes some minutes.",
 Next:  cd {0}
        cargo test
        cargo test --features spec                                     against the TLA+ spec in spec/
+       cargo test --features stateright                               under stateright's search
        cargo run --features program -- run {name}
        cargo run --features program,synod/nodes -- cluster {name}     as real processes
 

@@ -10,13 +10,24 @@ fn survives_faults() {
     Sweep::new::<Register>().check(0..1000);
 }
 
-/// Model-checks three nodes and three clients while one node crashes and one timer fires.
+/// Model-checks three nodes and three clients while one node crashes and one timer fires. If that gives too
+/// many states, `look_further` lets the random walks try more of both.
 #[test]
 fn holds_in_every_order() {
     let budget = Budget { crashes: 1, timers: 1, requests: 3, ..Budget::default() };
-    ModelCheck::<Register>::new(budget).client([Ask::Put(7)]).client([Ask::Get]).client([Ask::Get]).check();
+    let check = ModelCheck::<Register>::new(budget).look_further();
+    check.client([Ask::Put(7)]).client([Ask::Get]).client([Ask::Get]).check();
 
     // Only a lost message shows a missing retransmission.
     let lossy = Budget { drops: 1, requests: 1, ..budget };
     ModelCheck::<Register>::new(lossy).client([Ask::Put(7)]).can_recover().check();
+}
+
+/// `cargo test --features stateright` lets stateright search breadth first, for at most a million steps.
+#[test]
+#[cfg(feature = "stateright")]
+fn holds_in_stateright() {
+    let budget = Budget { crashes: 1, requests: 2, ..Budget::default() };
+    let check = ModelCheck::<Register>::new(budget).client([Ask::Put(7)]).client([Ask::Get]);
+    check.with_stateright().max_states(1_000_000).check();
 }

@@ -12,7 +12,7 @@ use synod_protocol::{
     verdicts::Verdicts,
 };
 use synod_simulator::{
-    Config, ConfigError,
+    CONVERGENCE, Config, ConfigError,
     untimed::{self, Action, UntimedCluster},
 };
 
@@ -58,9 +58,7 @@ fn replay_actions<A: Simulated>(
         ..UntimedChecker::<A>::of(counterexample.nodes, node_config, settings_json)
     };
 
-    // The diagram has a lane for each process, including any second copy of a node.
-    let lanes = counterexample.places();
-    let observers = RefCell::new((Diagram::<A>::new(lanes), safety_checks::<A>()));
+    let observers = RefCell::new((empty_diagram::<A>(counterexample), safety_checks::<A>()));
     // A node's replaced disk may boot again as an extra process, and the diagram needs to know whose it is.
     observers.borrow_mut().0.rows.old_disk_of = counterexample.old_disk_of();
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
@@ -115,6 +113,11 @@ fn replay_actions<A: Simulated>(
     let mut rows = diagram().clone();
     let violation =
         if stopped { cluster.violation().cloned() } else { untimed::Judge::end(&checker, &mut cluster) };
+    // The replicas may have come to differ only in those steps. The state of a node is that after the last
+    // action, so a replay that asks for one shows no later row.
+    if state.is_none() && violation.as_ref().is_some_and(|violation| violation.property == CONVERGENCE) {
+        rows.extend_to_divergence(&diagram(), max_rows);
+    }
     if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max_rows {
         let is_failing_step = false;
         let waiting = unanswered_call_rows::<A>(&cluster.open_calls());
@@ -134,6 +137,13 @@ fn replay_actions<A: Simulated>(
         verdicts.violate(violation);
     }
     Replayed { rows, violation, stopped, skipped, state }.with_verdicts(verdicts)
+}
+
+/// Returns a diagram with a lane for each process, including any second copy of a node.
+fn empty_diagram<A: Simulated>(counterexample: &Counterexample) -> Diagram<A> {
+    let mut diagram = Diagram::new(counterexample.places());
+    diagram.follows_divergence = counterexample.violation.property == CONVERGENCE;
+    diagram
 }
 
 /// Describes the message or request that an action is about to deliver.
@@ -202,9 +212,8 @@ fn replay_timed<A: Simulated>(
     config: &Config,
     until: Until,
 ) -> Result<Replayed, ConfigError> {
-    let lanes = counterexample.places();
     let observers =
-        RefCell::new((Diagram::<A>::new(lanes), (safety_checks::<A>(), ShortTimers::new(config))));
+        RefCell::new((empty_diagram::<A>(counterexample), (safety_checks::<A>(), ShortTimers::new(config))));
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
     let mut simulation =
         simulation::<A>(config, node_config_from_json::<A>(&counterexample.node), &observers)?;

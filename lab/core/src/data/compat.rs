@@ -103,7 +103,7 @@ impl From<CheckReport> for Exploration {
             nodes: report.nodes,
             budget: report.budget,
             counts: report.counts,
-            is_exhausted: report.is_exhausted,
+            is_exhausted: report.is_exhausted && !report.has_undecided_history,
             always: report.always,
             sometimes: report.sometimes,
             found: report.found,
@@ -117,6 +117,8 @@ impl From<Exploration> for CheckReport {
         let (bounds, unchecked) = compat::parse_bounds(&exploration.bounds);
         CheckReport {
             walk_steps: 0,
+            further: None,
+            has_undecided_history: false,
             calls_never_made: Vec::new(),
             bounds: bounds.to_owned(),
             unchecked,

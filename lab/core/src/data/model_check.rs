@@ -2,7 +2,9 @@
 //!
 //! The command explores one of an algorithm's named scopes: a small cluster with a budget of faults, and
 //! perhaps some fixed opening steps.
-use synod_model_check::{BudgetError, CheckError, Counts, Engine, GoalResult, Limits, WalkPlan};
+use synod_model_check::{
+    Budget, BudgetError, CheckError, Counts, Coverage, Engine, GoalResult, Limits, WalkPlan,
+};
 use synod_protocol::{
     Violation,
     verdicts::{Verdict, Verdicts},
@@ -40,6 +42,8 @@ pub struct Options {
 pub struct ExtraOptions {
     /// The random walks that accompany a breadth-first search.
     pub walks: Option<WalkPlan>,
+    /// Whether some of those walks get a larger budget, if the search is too large to finish.
+    pub looks_further: bool,
     /// The progress that is required from each quiescent state.
     pub recovery: Option<Recovery>,
 }
@@ -150,10 +154,35 @@ pub struct CheckReport {
     pub found: Option<Found>,
     /// The path to the goal of [`Options::show`], if the search reached it.
     pub shown: Option<Counterexample>,
-    /// The steps of the random walks that accompanied the search. `counts` does not include them.
+    /// The steps of the random walks that accompanied the search, within its budget. `counts` does not include
+    /// them.
     pub walk_steps: u64,
+    /// The walks with a larger budget, if there were any.
+    pub further: Option<FurtherWalks>,
+    /// Whether the checker of the consistency guarantee reached no verdict on some history. The check is then
+    /// inconclusive, and `unchecked` has the reason.
+    pub has_undecided_history: bool,
     /// The calls of the scope's clients that no explored path has made.
     pub calls_never_made: Vec<String>,
+}
+
+/// The random walks that a check took with a larger budget than that of its exhaustive search.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct FurtherWalks {
+    /// The limits of each walk.
+    pub budget: Budget,
+    /// The steps of all these walks.
+    pub steps: u64,
+    /// Whether one of them is the check's counterexample.
+    pub has_violation: bool,
+}
+
+impl FurtherWalks {
+    pub(crate) fn of(budget: Budget, coverage: &Coverage) -> Option<FurtherWalks> {
+        let steps = coverage.further_steps();
+        (steps > 0).then_some(FurtherWalks { budget, steps, has_violation: coverage.has_failed_further() })
+    }
 }
 
 impl CheckReport {
@@ -209,7 +238,7 @@ pub struct Exploration {
     pub budget: Vec<(&'static str, u8)>,
     /// The statistics of the search, such as the number of states.
     pub counts: Counts,
-    /// Whether the search visited every reachable state.
+    /// Whether the search visited every reachable state, and reached a verdict on every history.
     pub is_exhausted: bool,
     /// The names of the invariants that were checked.
     pub always: Vec<&'static str>,

@@ -155,9 +155,9 @@ impl Rows {
         kept.into_iter().collect()
     }
 
-    /// Returns the rows that even a shortened diagram shows, because the notes above it refer to them.
+    /// Returns the rows that even a shortened diagram shows, because they hold the cause of the failure.
     fn pinned_rows(&self) -> Vec<usize> {
-        let mut rows = Vec::new();
+        let mut rows = self.divergence.rows.clone();
         // A premature output arrived although a crash lost a record that it may rely on.
         for premature in self.unsynced.examples() {
             rows.extend(premature.output.row);

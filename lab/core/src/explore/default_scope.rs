@@ -1,5 +1,5 @@
 //! The scope `small`, which `synod check` uses for an algorithm without scopes: a few requests from its
-//! workload, and one crash.
+//! workload, and one crash and one timer if its fault model allows them.
 //!
 //! A scope is a bounded configuration for the model checker. This one has no invariants of its own, so
 //! `explore_replaying` checks the simulator's invariants.
@@ -12,9 +12,11 @@ use synod_simulator::{Draws, Site};
 use super::{
     CheckReport, Exploration, ExtraOptions, OptionError, Options, ScopeWithFaults,
     check::{Check, ModelChecker},
-    explore_replaying, list_scopes, select_scope,
+    explore_replaying,
+    faults::{survives_crashes, survives_early_timers},
+    list_scopes, select_scope,
 };
-use crate::simulated::Simulated;
+use crate::{simulated::Simulated, testing::SearchLimits};
 
 type NoInvariants = ();
 
@@ -40,9 +42,16 @@ pub(crate) const fn default_model_checker<A: Simulated>() -> ModelChecker {
 
 fn check_default_scope<A: Simulated>(
     options: &Options,
-    extra: ExtraOptions,
+    mut extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
+    // No user has chosen this budget, so the walks need not keep to it.
+    extra.looks_further |= options.budget.is_none();
+    // A user's nodes are not optimised, and a failed walk should not wait long for a shorter counterexample.
+    if let Some(walks) = &mut extra.walks {
+        walks.min_states = walks.min_states.min(SearchLimits::default().first);
+    }
+
     let (scope, faults) = select_default_scope::<A>(options)?;
     explore_replaying::<A, NoInvariants>(scope, faults, options, extra, should_continue)
 }
@@ -55,8 +64,15 @@ fn select_default_scope<A: Simulated>(options: &Options) -> Result<ScopeWithFaul
 
 fn default_scope<A: Simulated>() -> Scope<A::Node> {
     let nodes = A::MIN_NODES.max(3);
-    let budget = Budget { crashes: 1, timers: 1, requests: 3, ..Budget::default() };
-    let about = "three calls of up to three clients, while a node crashes and a timer fires";
+    let (has_crash, has_timer) = (survives_crashes::<A>(), survives_early_timers::<A>());
+    let budget =
+        Budget { crashes: has_crash.into(), timers: has_timer.into(), requests: 3, ..Budget::default() };
+    let about = match (has_crash, has_timer) {
+        (true, true) => "three calls of up to three clients, while a node crashes and a timer fires",
+        (true, false) => "three calls of up to three clients, while a node crashes; no timer may fire early",
+        (false, true) => "three calls of up to three clients, while a timer fires; no node may crash",
+        (false, false) => "three calls of up to three clients; no node may crash, and no timer fire early",
+    };
     Scope { scripts: scripts::<A>(), ..Scope::new("small", about, nodes, A::config(nodes), budget) }
 }
 

@@ -2,9 +2,10 @@
 use std::net::SocketAddr;
 
 use synod_model_check::{CheckError, Cluster, Views, Watch};
-use synod_protocol::Node;
 
-use super::{Explored, OptionError, Options, ScopeWithFaults, cluster, invariants, own_scope};
+use super::{
+    Explored, OptionError, Options, ScopeWithFaults, cluster, invariants, own_scope, require_clones,
+};
 use crate::simulated::Simulated;
 
 /// Returns one of an algorithm's named scopes as a `stateright::Model`, with the properties that
@@ -48,18 +49,16 @@ pub(super) fn serve_scope<A: Simulated, M: Watch<A::Node>>(
 /// Builds a model that checks all its invariants by itself, in any engine.
 pub(crate) fn model<A: Simulated, M: Watch<A::Node>>(
     (scope, faults): ScopeWithFaults<A>,
-) -> Result<Cluster<A::Node, M>, CheckError> {
-    if A::Node::reconnected(&scope.config).is_some() {
-        return Err(CheckError::NeedsConnections);
-    }
+) -> Result<Cluster<A::Node, M>, OptionError> {
+    require_clones::<A>().map_err(OptionError::unsupported)?;
     scope.liars.check_mutator().map_err(CheckError::Liars)?;
 
     let model = cluster::<A, M>(scope).with_faults(faults).with_views(views::<A>());
     // A `Watch` with invariants replaces those of the simulator.
     if const { !M::ALWAYS.is_empty() } {
-        return Ok(model);
+        return Ok(model.failing_if_undecided());
     }
-    invariants::with_replays::<A, M>(invariants::with_stateless::<A, M>(model))
+    Ok(invariants::with_replays::<A, M>(invariants::with_stateless::<A, M>(model).failing_if_undecided())?)
 }
 
 /// Returns the rows and labels that the debugger and the diagrams use.

@@ -84,8 +84,11 @@ pub(crate) fn unchecked<A: Simulated>(
     } else if coverage.has_endless_walk() {
         unchecked.push((CAN_RECOVER, "on some paths messages never stop, so only a sweep can judge those"));
     } else if scope.budget.drops == 0 && A::FAULTS.contains(&Fault::Loss) {
-        unchecked
-            .push(("Recovery From Losses", "with drops=0, neither the network nor a crash loses a message"));
+        let why = match A::Node::reconnected(&scope.config) {
+            Some(_) => "with drops=0, only a restart breaks a connection",
+            None => "with drops=0, neither the network nor a crash loses a message",
+        };
+        unchecked.push(("Recovery From Losses", why));
     }
 
     if recovery == Recovery::NonBlocking {
@@ -117,10 +120,14 @@ pub(crate) fn dead_end<A: Simulated>(
         cluster.act(action);
     }
 
-    // A crash in the model may have cut off outputs, which the replay has sent.
-    while let Some((_, address)) =
-        cluster.in_flight().into_iter().find(|(_, address)| matches!(address.to, Place::Node(_)))
-    {
+    // A crash in the model may have cut off outputs, which the replay has sent. A connection keeps them,
+    // because a loss would break it and put its notices in flight.
+    let has_connections = A::Node::reconnected(&scope.config).is_some();
+    let is_lost = |address: &untimed::Address| match (address.from, address.to) {
+        (Place::Node(from), Place::Node(to)) => from == to || !has_connections,
+        (_, to) => matches!(to, Place::Node(_)),
+    };
+    while let Some((_, address)) = cluster.in_flight().into_iter().find(|(_, address)| is_lost(address)) {
         let loss = untimed::Action::Drop(address);
         if !cluster.act(&loss) {
             break;

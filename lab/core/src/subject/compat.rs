@@ -212,6 +212,9 @@ impl Subject {
             _ if extra.recovery.is_some() => {
                 Err(OptionError::unsupported("a custom `Check::explore` cannot check recovery".to_owned()))
             }
+            _ if extra.looks_further => {
+                Err(OptionError::unsupported("a custom `Check::explore` cannot look further".to_owned()))
+            }
             _ => explore(options, should_continue).map(CheckReport::from),
         }
     }

@@ -1,6 +1,7 @@
 //! Says where two runs of one seed differ, for an algorithm that is not deterministic.
 use std::sync::{Mutex, PoisonError};
 
+use serde_json::Value as Json;
 use synod_simulator::Config;
 
 use super::steps::{CollectSteps, StepText};
@@ -8,10 +9,14 @@ use crate::differing::around_first_difference;
 
 /// Runs a configuration twice, and describes the first difference, if there is one.
 /// `collect_steps` simulates one run, and appends the text of each step's input and effects to a list.
-pub(super) fn difference(collect_steps: CollectSteps, config: &Config) -> Option<String> {
+pub(super) fn difference(
+    collect_steps: CollectSteps,
+    config: &Config,
+    node_settings: &Json,
+) -> Option<String> {
     let run = || {
         let lines = Mutex::default();
-        collect_steps(config, &lines);
+        collect_steps(config, node_settings, &lines);
         lines.into_inner().unwrap_or_else(PoisonError::into_inner)
     };
     first_difference(&run(), &run())

@@ -1,17 +1,25 @@
 //! Runs a model check as a test, and reports how far an incomplete search got.
 use std::sync::Once;
 
-use synod_model_check::{Budget, Counterexample, Counts, Engine, LOST_A_DISK, Limits, Scope, WalkPlan};
+use synod_model_check::{
+    Budget, Cluster, Counterexample, Counts, Engine, LOST_A_DISK, Limits, Scope, WalkPlan,
+};
 use synod_protocol::{Node, verdicts::Verdicts};
 
 use super::{
     ModelCheck, print_uncaptured,
     report::report,
     saved_failures::{Test, relative_path, save_failure, timeline_path},
+    smaller_budget::{Trial, budget_text, smaller_budget},
     subject,
 };
 use crate::{
-    explore::{calls_never_made, cluster, invariants, recovery, split_wipes, to_actions::counterexample_of},
+    explore::{
+        FurtherWalks, Recovery, calls_never_made, cluster,
+        faults::{further_budget, survives_early_timers},
+        invariants, recovery, split_wipes,
+        to_actions::counterexample_of,
+    },
     memory::MemoryLimit,
     simulated::Simulated,
     styles::count,
@@ -47,13 +55,11 @@ struct SearchOutcome {
     counts: Counts,
     is_exhausted: bool,
     walk_steps: u64,
+    further: Option<FurtherWalks>,
     reached_goals: Vec<&'static str>,
     /// The properties and calls that the search did not exercise, each with the reason.
     unchecked: Vec<String>,
 }
-
-/// Searches with a budget, up to a number of states.
-type Search<'a> = dyn Fn(Budget, u64) -> Result<SearchOutcome, String> + 'a;
 
 /// Runs `synod::explore` with explicit limits and an explicit test. Returns a note on what it left unchecked.
 ///
@@ -70,15 +76,15 @@ pub fn explored<A: Simulated>(
 
 /// Runs a check. The result is that of [`explored`].
 pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Result<Option<String>, String> {
+    if check.uses_stateright && check.looks_further {
+        return Err(
+            "`look_further` needs random walks, and `with_stateright` takes none: remove one".to_owned()
+        );
+    }
+
     let memory = MemoryLimit::new(check.max_memory);
     let outcome = search(check, test, &memory)?;
     let budget = check.scope_with_faults()?.0.budget;
-    let count_states = |budget, max_states| {
-        let mut other = ModelCheck::<A>::of_scope(Scope { budget, ..check.scope.clone() });
-        other.wipes = check.wipes.min(budget.crashes);
-        other.search_limits = SearchLimits { first: max_states, walked: 0, most: max_states };
-        search(&other, test, &memory)
-    };
 
     let missed_goals = missed_goals(check, &outcome).map_err(|why| match memory.reached() {
         Some(limit) => format!("the search stopped at {limit}, and {why}"),
@@ -86,15 +92,17 @@ pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Res
     })?;
     let mut notes = Vec::new();
     if !outcome.is_exhausted {
-        notes.push(describe_incomplete(&outcome, budget, check.search_limits, &memory, &count_states)?);
+        notes.push(describe_incomplete(&outcome, &remedy(check, budget, test, &memory)?));
+    } else if check.uses_stateright {
+        // A note would mean that something is unchecked.
+        let Counts { unique, depth, .. } = outcome.counts;
+        eprintln!("{}: stateright checked all {unique} states, to depth {depth}", test.command());
     }
     notes.extend(outcome.unchecked.iter().map(|what| format!("not checked: {what}")));
     notes.extend(missed_goals);
 
     let has_inputs = budget.timers > 0 || budget.requests > 0 || !check.scope.opening.is_empty();
-    // If a search without faults finds no second state, the cluster does nothing by itself.
-    let max_states = 2;
-    if !has_inputs && count_states(Budget::default(), max_states)?.counts.unique == 1 {
+    if !has_inputs && is_idle::<A>(&check.scope, test, &memory)? {
         let why =
             "no node sends a message when it starts, and the budget has neither `timers` nor `requests`";
         notes.push(format!("warning: this check tests almost nothing: {why}"));
@@ -102,6 +110,34 @@ pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Res
 
     let notes = notes.into_iter().map(|note| format!("{}: {note}", test.command()));
     Ok(notes.reduce(|notes, note| notes + "\n" + &note))
+}
+
+/// Returns whether the cluster does nothing by itself: a search without faults finds no second state.
+fn is_idle<A: Simulated>(scope: &Scope<A::Node>, test: &Test, memory: &MemoryLimit) -> Result<bool, String> {
+    let max_states = 2;
+    let check = ModelCheck::<A>::of_scope(scope.clone()).exhaustive(Budget::default(), max_states);
+    Ok(search(&check, test, memory)?.counts.unique == 1)
+}
+
+/// Builds the model of a check, and returns it with the larger budget of its walks, if they have one.
+fn model<A: Simulated>(check: &ModelCheck<A>) -> Result<(Cluster<A::Node, ()>, Option<Budget>), String> {
+    let (scope, faults) = check.scope_with_faults()?;
+    let build = |budget: Budget| {
+        let model = cluster::<A, ()>(Scope { budget, ..scope.clone() }).with_faults(faults.clone());
+        check.add_properties(invariants::with_stateless::<A, ()>(model))
+    };
+
+    #[cfg(feature = "stateright")]
+    if check.uses_stateright {
+        let model = invariants::with_replays::<A, ()>(build(scope.budget)?);
+        return Ok((model.map_err(|error| format!("{}: {error}", A::NAME))?.searched_by_stateright(), None));
+    }
+
+    let SearchLimits { first: min_states, walked: steps, .. } = check.search_limits;
+    let walks = WalkPlan { steps, min_states, outlasts_search: true };
+    let further_budget = if check.looks_further { further_budget::<A>(&scope) } else { None };
+    let further = further_budget.map(build).transpose()?;
+    Ok((build(scope.budget)?.with_walks(Some(walks)).with_further(further), further_budget))
 }
 
 /// Runs the model checker once, and returns the report of a violation as its error.
@@ -112,9 +148,7 @@ fn search<A: Simulated>(
 ) -> Result<SearchOutcome, String> {
     let SearchLimits { first: min_states, walked: walk_steps, most: max_states } = check.search_limits;
     let (scope, faults) = check.scope_with_faults()?;
-    let model = invariants::with_stateless::<A, ()>(cluster::<A, ()>(scope.clone()).with_faults(faults));
-    let walks = WalkPlan { steps: walk_steps, min_states, outlasts_search: true };
-    let model = check.add_properties(model)?.with_walks(Some(walks));
+    let (model, further_budget) = model(check)?;
     let coverage = model.coverage();
 
     let announcement = Once::new();
@@ -130,18 +164,29 @@ fn search<A: Simulated>(
     let limits = Limits { states: Some(max_states.max(min_states)), ..Limits::default() };
     let mut verdicts = Verdicts::default();
     let (no_goal, threads) = ("", 1);
-    let (checked, _path_to_goal) = invariants::check::<A, ()>(
-        model,
-        no_goal,
-        Engine::Bfs,
-        threads,
-        &limits,
-        &should_continue,
-        &mut verdicts,
-    )
-    .map_err(|error| format!("{}: {error}", A::NAME))?;
+    // The model for stateright replays its paths by itself.
+    let searched = if check.uses_stateright {
+        model.check_with_goal_path(no_goal, Engine::Bfs, threads, &limits, &should_continue)
+    } else {
+        invariants::check::<A, ()>(
+            model,
+            no_goal,
+            Engine::Bfs,
+            threads,
+            &limits,
+            &should_continue,
+            &mut verdicts,
+        )
+    };
+    let (checked, _path_to_goal) = searched.map_err(|error| format!("{}: {error}", A::NAME))?;
+
+    let further = further_budget.and_then(|budget| FurtherWalks::of(budget, &coverage));
     if let Some(found) = &checked.counterexample {
-        return Err(save_and_report::<A>(&scope, found, test));
+        let budget = describe_budget_of_violation(scope.budget, faults.wipes, further);
+        return Err(save_and_report::<A>(&scope, found, budget, test));
+    }
+    if let Some(why) = coverage.undecided() {
+        return Err(format!("{} was not checked, because {why}", A::promise().property()));
     }
 
     let mut unchecked = Vec::new();
@@ -163,20 +208,34 @@ fn search<A: Simulated>(
         counts: checked.counts,
         is_exhausted: checked.is_exhausted,
         walk_steps: coverage.walk_steps(),
+        further,
         reached_goals: checked.sometimes.iter().filter(|goal| goal.did).map(|goal| goal.name).collect(),
         unchecked,
     })
+}
+
+/// Returns the line of a report that says which budget has found the violation.
+fn describe_budget_of_violation(given: Budget, wipes: u8, further: Option<FurtherWalks>) -> String {
+    let wipes = if wipes > 0 { format!(",wipes={wipes}") } else { String::new() };
+    match further {
+        Some(FurtherWalks { budget, has_violation: true, .. }) => {
+            format!("  found by `look_further`, with the budget \"{}{wipes}\"", budget_text(budget))
+        }
+        _ => format!("  found within the budget \"{}{wipes}\"", budget_text(given)),
+    }
 }
 
 /// Shrinks a counterexample, writes its replay file and its timeline, and returns its report.
 fn save_and_report<A: Simulated>(
     scope: &Scope<A::Node>,
     found: &Counterexample<A::Node>,
+    budget_line: String,
     test: &Test,
 ) -> String {
     let (counterexample, can_be_replayed) = counterexample_of::<A>(scope, found);
     // Unlike a sweep, a model check has no seed to repeat, and does not try its saved file first.
-    let (unshrunk_length, note, repeat_command, file_to_try_first) = (None, None, None, None);
+    let (unshrunk_length, repeat_command, file_to_try_first) = (None, None, None);
+    let note = Some(budget_line);
     let report =
         report(subject::<A>(), &counterexample, unshrunk_length, note, repeat_command, file_to_try_first);
 
@@ -205,8 +264,12 @@ fn missed_goals<A: Simulated>(check: &ModelCheck<A>, outcome: &SearchOutcome) ->
     // A history without answers is trivially consistent. That is an error if the budget allows calls, and
     // otherwise only a note.
     if is_missed(CALL_RETURNED) && !A::promise().is_nothing() {
-        if budget.requests > 0 {
-            let remedy = if outcome.is_exhausted {
+        // Without walks, a search that is cut off may end before the first answer of a correct algorithm.
+        let is_too_shallow = check.uses_stateright && !outcome.is_exhausted;
+        if budget.requests > 0 && !is_too_shallow {
+            let remedy = if !survives_early_timers::<A>() {
+                "The algorithm's fault model lets no timer fire early, so elect a leader in an `Opening`"
+            } else if outcome.is_exhausted {
                 "If a leader must be elected first, allow timers: timers=2"
             } else {
                 "The search was incomplete: raise `max_states` or `max_memory`, or allow timers for an election"
@@ -270,58 +333,51 @@ pub(super) fn check_calls(budget: Budget, calls: usize) -> Result<(), String> {
     }
 }
 
-/// Says what an incomplete search has covered exhaustively, what it has sampled, and how to complete it.
-fn describe_incomplete(
-    outcome: &SearchOutcome,
-    budget: Budget,
-    limits: SearchLimits,
-    memory: &MemoryLimit,
-    search: &Search<'_>,
-) -> Result<String, String> {
-    let remedy = if let Some(limit) = memory.reached() {
-        format!("It stopped at {limit}: raise `max_memory`, or use a smaller budget")
-    } else if let Some((smaller, states)) = smaller_budget(budget, limits.most / 2, search)? {
-        format!("A smaller budget can be searched exhaustively, in {states} states: \"{smaller}\"")
-    } else {
-        "Use a smaller budget or fewer requests for an exhaustive search".to_owned()
-    };
-
+/// Says what an incomplete search has covered exhaustively, and what it has sampled.
+fn describe_incomplete(outcome: &SearchOutcome, remedy: &str) -> String {
     let Counts { unique, depth, .. } = outcome.counts;
-    Ok(format!(
-        "no violation found; the search is incomplete: exhaustive to depth {} ({unique} states), then random walks ({} steps). {remedy}",
-        depth.saturating_sub(1),
-        outcome.walk_steps,
-    ))
+    let mut covered = format!("exhaustive to depth {} ({unique} states)", depth.saturating_sub(1));
+    if outcome.walk_steps > 0 {
+        covered += &format!(", then random walks ({} steps", outcome.walk_steps);
+        if let Some(FurtherWalks { budget, steps, .. }) = outcome.further {
+            covered += &format!(", and {steps} with the larger budget {}", budget_text(budget));
+        }
+        covered += ")";
+    }
+    format!("no violation found; the search is incomplete: {covered}. {remedy}")
 }
 
-/// Finds a smaller budget that can be exhausted, with its number of states. It reduces the requests last,
-/// because clients observe nothing without them. It recommends only budgets of up to `max` states, and gives
-/// up after visiting twice as many.
-fn smaller_budget(
-    mut budget: Budget,
-    max: u64,
-    search: &Search<'_>,
-) -> Result<Option<(String, u64)>, String> {
-    let mut states_visited = 0;
-    while states_visited < 2 * max {
-        let Budget { crashes, drops, duplicates, timers, requests, retries } = &mut budget;
-        // Each round lowers the first of these limits that is not yet zero.
-        let parts = [retries, duplicates, drops, timers, crashes];
-        match parts.into_iter().find(|part| **part > 0) {
-            Some(part) => *part -= 1,
-            None if *requests > 1 => *requests -= 1,
-            None => return Ok(None),
-        }
-
-        let searched = search(budget, max)?;
-        if searched.is_exhausted {
-            let parts = budget.parts().into_iter().filter(|(_, number)| *number > 0);
-            let text: Vec<String> = parts.map(|(name, number)| format!("{name}={number}")).collect();
-            return Ok(Some((text.join(","), searched.counts.unique)));
-        }
-        states_visited += searched.counts.unique;
+/// Says how to get further than an incomplete search with this budget.
+fn remedy<A: Simulated>(
+    check: &ModelCheck<A>,
+    budget: Budget,
+    test: &Test,
+    memory: &MemoryLimit,
+) -> Result<String, String> {
+    if let Some(limit) = memory.reached() {
+        return Ok(format!("It stopped at {limit}: raise `max_memory`, or use a smaller budget"));
     }
-    Ok(None)
+    if check.uses_stateright {
+        return Ok("stateright has tried no longer path: begin deeper with an `Opening`".to_owned());
+    }
+
+    // A lost disk needs a crash, and so does a minority that stays down.
+    let min_crashes = check.wipes.max((check.recovery == Some(Recovery::NonBlocking)).into());
+    let try_budget = |budget, max_states| {
+        let smaller = check.exhaustive(budget, max_states);
+        let outcome = search(&smaller, test, memory)?;
+        let passes = missed_goals(&smaller, &outcome).is_ok();
+        Ok(Trial { states: outcome.counts.unique, is_exhausted: outcome.is_exhausted, passes })
+    };
+    Ok(match smaller_budget(budget, min_crashes, check.search_limits.most / 2, &try_budget)? {
+        Some((smaller, states)) => {
+            format!(
+                "A smaller budget can be searched exhaustively, in {states} states: \"{}\"",
+                budget_text(smaller)
+            )
+        }
+        None => "Use a smaller budget or fewer requests for an exhaustive search".to_owned(),
+    })
 }
 
 #[cfg(test)]
@@ -334,29 +390,5 @@ mod tests {
         assert!(check("crashes=1", 0).is_ok() && check("requests=2", 3).is_ok());
         insta::assert_snapshot!(check("crashes=1", 3).unwrap_err(), @"the clients have 3 calls to make, and the budget has no `requests`, so none would be sent: add requests=3");
         assert!(check("requests=1", 0).is_err());
-    }
-
-    /// In this model, each call multiplies the states by a thousand, and each fault by ten.
-    #[test]
-    fn the_budget_that_is_recommended_can_be_searched() {
-        let search = |budget: Budget, max: u64| {
-            let states = 1_000_u64.pow(budget.requests.into())
-                * 10_u64.pow(u32::from(budget.crashes) + u32::from(budget.timers));
-            let counts = Counts { unique: states, ..Counts::default() };
-            let counts = Counts { unique: counts.unique.min(max), ..counts };
-            Ok(SearchOutcome { counts, is_exhausted: states <= max, ..SearchOutcome::default() })
-        };
-        let smaller_budget =
-            |budget: &str| smaller_budget(budget.parse().expect("a budget"), 1_500_000, &search);
-        assert_eq!(
-            smaller_budget("crashes=1,timers=1,requests=2"),
-            Ok(Some(("requests=2".to_owned(), 1_000_000)))
-        );
-        assert_eq!(smaller_budget("crashes=1,requests=3"), Ok(Some(("requests=2".to_owned(), 1_000_000))));
-        assert_eq!(
-            smaller_budget("crashes=2,timers=2,requests=1"),
-            Ok(Some(("crashes=2,timers=1,requests=1".to_owned(), 1_000_000)))
-        );
-        assert_eq!(smaller_budget("crashes=9,requests=1"), Ok(None), "it would take too long to find");
     }
 }

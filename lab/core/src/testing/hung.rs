@@ -15,6 +15,7 @@ use std::{
     time::Duration,
 };
 
+use serde_json::Value as Json;
 use synod_simulator::Config;
 use tracing::dispatcher::with_default;
 
@@ -115,12 +116,13 @@ pub(super) fn sweep(
 pub(super) fn last_step(
     collect_steps: CollectSteps,
     config: Config,
+    node_settings: Json,
     poll_interval: Duration,
 ) -> Option<String> {
     let steps: Arc<Mutex<Vec<StepText>>> = Arc::default();
     let shared_steps = steps.clone();
     let context = context::current();
-    thread::spawn(move || context::with(context, || collect_steps(&config, &shared_steps)));
+    thread::spawn(move || context::with(context, || collect_steps(&config, &node_settings, &shared_steps)));
 
     let mut previous_count = 0;
     let mut idle_polls = 0;

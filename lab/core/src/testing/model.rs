@@ -27,10 +27,20 @@ pub fn model<A: Simulated>(
 }
 
 impl<A: Simulated> ModelCheck<A> {
-    /// Returns this check as a `stateright::Model`, for stateright's own engines and its Explorer. The limits
-    /// on states and memory belong to [`check`](Self::check), and do not apply.
+    /// Lets stateright's breadth-first search do this check, without random walks.
     ///
-    /// Its `always` properties are all that `check` tests. Its `sometimes` properties are your own, that a
+    /// The search ends after [`max_states`](Self::max_states) steps, or at
+    /// [`max_memory`](Self::max_memory), and says which depth it has covered. That is ten to twenty actions,
+    /// so give the check an [`Opening`](synod_model_check::Opening) to reach what comes after an election.
+    pub fn with_stateright(self) -> Self {
+        ModelCheck { uses_stateright: true, ..self }
+    }
+
+    /// Returns this check as a `stateright::Model`, for stateright's own engines and its Explorer. The limits
+    /// on states and memory belong to [`check`](Self::check), and do not apply. stateright has none by
+    /// default, and its `assert_properties` does not notice if one of its own has ended the search.
+    ///
+    /// Its `always` properties are all that `check` tests, and that every history gets a verdict. Its `sometimes` properties are your own, that a
     /// call returns, and the faults that occur within the first 2,000 states. An invariant that remembers
     /// earlier steps needs a replay of each transition, which makes the search many times slower.
     ///

@@ -7,7 +7,9 @@ use super::{
     saved_failures::Test,
 };
 use crate::{
-    explore::{Recovery, ScopeWithFaults, cluster, faults::with_wipes, recovery::with_recovery},
+    explore::{
+        Recovery, ScopeWithFaults, cluster, faults::with_wipes, recovery::with_recovery, require_clones,
+    },
     readable,
     simulated::Simulated,
 };
@@ -34,7 +36,8 @@ use crate::{
 /// # }
 /// ```
 ///
-/// Random walks accompany the breadth-first search from its start, so a generous budget finds deep bugs too.
+/// Random walks accompany the breadth-first search from its start, and continue from the rarest states that
+/// they have seen. They find deep bugs, above all with [`look_further`](Self::look_further).
 /// If the search reaches [`max_states`](Self::max_states) or [`max_memory`](Self::max_memory), the check
 /// passes, and prints what was exhaustive and what was sampled. A counterexample is shrunk, and saved in
 /// `synod-failures/`.
@@ -46,6 +49,8 @@ pub struct ModelCheck<A: Simulated> {
     pub(super) max_memory: Option<usize>,
     pub(super) properties: Vec<StateProperty<A::Node>>,
     pub(super) recovery: Option<Recovery>,
+    pub(super) looks_further: bool,
+    pub(super) uses_stateright: bool,
 }
 
 impl<A: Simulated> ModelCheck<A> {
@@ -77,6 +82,8 @@ impl<A: Simulated> ModelCheck<A> {
             max_memory: None,
             properties: Vec::new(),
             recovery: None,
+            looks_further: false,
+            uses_stateright: false,
         }
     }
 
@@ -160,6 +167,16 @@ impl<A: Simulated> ModelCheck<A> {
         ModelCheck { recovery: Some(Recovery::NonBlocking), ..self }
     }
 
+    /// Lets half of the random walks exceed the budget, if the search is too large to be likely to finish.
+    ///
+    /// They get seven more timers, one more crash, and on [links like TCP](Node::reconnected) one more drop,
+    /// as far as [`FAULTS`](Simulated::FAULTS) and [`TRUSTS_TIMERS`](Simulated::TRUSTS_TIMERS) allow each. A
+    /// report names the budget that found its violation. Leave this out if the budget is all that the
+    /// algorithm, or one of this check's properties, tolerates.
+    pub fn look_further(self) -> Self {
+        ModelCheck { looks_further: true, ..self }
+    }
+
     /// Stops the search when the test process uses this many bytes. The default is 8 GiB, but on Linux at
     /// most a third of what the machine, the container and `ulimit` allow.
     pub fn max_memory(self, bytes: usize) -> Self {
@@ -190,7 +207,7 @@ impl<A: Simulated> ModelCheck<A> {
     ///
     /// # Errors
     /// A property is violated, and the error has the shrunk counterexample. Or the check would test nothing,
-    /// and the error says why.
+    /// or the promise's checker reached no verdict on a history, and the error says why.
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
         let calling_test = Test::this();
@@ -204,11 +221,23 @@ impl<A: Simulated> ModelCheck<A> {
     }
 
     pub(super) fn scope_with_faults(&self) -> Result<ScopeWithFaults<A>, String> {
+        require_clones::<A>().map_err(|why| format!("{}: {why}", A::NAME))?;
         // Byzantine nodes need the function that mutates this algorithm's messages.
         let liars = crate::byzantine::with_mutator::<A>(self.scope.liars.clone());
         let mut scope = Scope { liars, ..self.scope.clone() };
         let faults = with_wipes::<A>(&mut scope, self.wipes)?;
         Ok((scope, faults))
+    }
+
+    /// Returns a check of the same properties that only searches this budget, up to a number of states.
+    pub(super) fn exhaustive(&self, budget: Budget, max_states: u64) -> Self {
+        ModelCheck {
+            scope: Scope { budget, ..self.scope.clone() },
+            search_limits: SearchLimits { first: max_states, walked: 0, most: max_states },
+            properties: self.properties.clone(),
+            looks_further: false,
+            ..*self
+        }
     }
 
     /// Adds the properties that the test has asked for.

@@ -1,12 +1,13 @@
 //! Records the steps of a run as text, for the reports of hangs and of nondeterminism.
 use std::{cell::RefCell, marker::PhantomData, sync::Mutex};
 
+use serde_json::Value as Json;
 use synod_protocol::{Effect, Input, Nodes, Observer, Place, Step, StepKind, Violation};
 use synod_simulator::Config;
 
 use crate::{
     simulated::{Simulated, simulation},
-    subject::random_node_config,
+    subject::node_config_from_json,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,14 +16,14 @@ pub(super) struct StepText {
     pub(super) effects: Vec<String>,
 }
 
-/// Runs a configuration, and appends each step when it has finished.
-pub(super) type CollectSteps = fn(&Config, &Mutex<Vec<StepText>>);
+/// Runs a configuration with these settings of the nodes, and appends each step when it has finished.
+pub(super) type CollectSteps = fn(&Config, &Json, &Mutex<Vec<StepText>>);
 
-/// Simulates a seed with its random node settings, and appends each step to `lines`. The mutex lets another
-/// thread read them while a handler hangs.
-pub(super) fn collect<A: Simulated>(config: &Config, lines: &Mutex<Vec<StepText>>) {
+/// Simulates a seed, and appends each step to `lines`. The mutex lets another thread read them while a
+/// handler hangs.
+pub(super) fn collect<A: Simulated>(config: &Config, node_settings: &Json, lines: &Mutex<Vec<StepText>>) {
     let collector = RefCell::new(StepCollector::<A>(lines, PhantomData));
-    if let Ok(run) = simulation::<A>(config, random_node_config::<A>(config), &collector) {
+    if let Ok(run) = simulation::<A>(config, node_config_from_json::<A>(node_settings), &collector) {
         run.run();
     }
 }

@@ -442,9 +442,7 @@ impl Sweep {
             synod_protocol::Violation::heading_of(property, message)
         ));
         let limit = Limit::start(self.shrink_time_limit, self.print_violation);
-        let config = draw(subject, seed, &options.faults, &options.overrides);
-        let overridden_settings = options.overrides.node(subject, &config).ok().flatten();
-        let node_settings = overridden_settings.unwrap_or_else(|| subject.random_node_settings(&config));
+        let (config, node_settings) = self.settings_of(seed, options);
 
         // Any of the seed's runs may have failed, so they are repeated in turn: timed, untimed and mixed.
         let found = search::investigate(subject, &config, &node_settings)
@@ -508,13 +506,21 @@ impl Sweep {
         ))
     }
 
-    fn hang_report(&self, seed: u64, options: &Options) -> String {
+    /// Returns the configuration of a seed's run, and the settings of its nodes.
+    fn settings_of(&self, seed: u64, options: &Options) -> (synod_simulator::Config, serde_json::Value) {
         let config = draw(self.subject, seed, &options.faults, &options.overrides);
+        let overridden_settings = options.overrides.node(self.subject, &config).ok().flatten();
+        let node_settings = overridden_settings.unwrap_or_else(|| self.subject.random_node_settings(&config));
+        (config, node_settings)
+    }
+
+    fn hang_report(&self, seed: u64, options: &Options) -> String {
+        let (config, node_settings) = self.settings_of(seed, options);
         hung::report(
             seed,
             &self.test,
             self.poll_interval,
-            hung::last_step(self.collect_steps, config, self.poll_interval),
+            hung::last_step(self.collect_steps, config, node_settings, self.poll_interval),
         )
     }
 
@@ -530,8 +536,8 @@ impl Sweep {
         if tally.violated.first().is_none_or(|violated| violated.property != DETERMINISM) {
             return Ok(());
         }
-        let config = draw(self.subject, seed, &options.faults, &options.overrides);
-        Err(determinism::report(seed, determinism::difference(self.collect_steps, &config)))
+        let (config, node_settings) = self.settings_of(seed, &options);
+        Err(determinism::report(seed, determinism::difference(self.collect_steps, &config, &node_settings)))
     }
 
     /// Replays a saved failure. If the algorithm has changed so that its steps cannot happen, the replay

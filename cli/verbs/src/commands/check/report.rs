@@ -6,12 +6,12 @@ use synod_lab_core::{
     Subject,
     commands::{program, shell_quote},
     counterexample::MAX_ROWS,
-    explore::{CheckReport, Found, Listed},
+    explore::{CheckReport, Found, FurtherWalks, Listed},
     protocol::verdicts::{Verdict, Verdicts},
     styles::{BAD, GOOD, UNSURE, count},
     verdict::LIVENESS,
 };
-use synod_model_check::{ASSERTION, Counts, Engine};
+use synod_model_check::{ASSERTION, Budget, Counts, Engine};
 use synod_simulator::Config;
 
 use crate::{commands::grouped, exit::Exit};
@@ -56,7 +56,7 @@ impl Report {
         match &self.exploration.found {
             Some(_) => Exit::Violated,
             None if self.was_interrupted => Exit::Interrupted,
-            None if !self.is_exhausted() => Exit::Inconclusive,
+            None if !self.is_exhausted() || self.exploration.has_undecided_history => Exit::Inconclusive,
             None => Exit::Holds,
         }
     }
@@ -138,6 +138,14 @@ impl Report {
         }
         match &self.exploration.found {
             Some(found) => self.describe_violation(subject, found, &mut lines),
+            None if explored.has_undecided_history => {
+                for (name, reason) in &explored.unchecked {
+                    lines.push(format!("{UNSURE}? not checked{UNSURE:#}: {name}: {reason}"));
+                }
+                if !self.is_exhausted() {
+                    self.describe_incomplete(&mut lines);
+                }
+            }
             None if self.is_exhausted() => {
                 let verdicts = explored.verdicts();
                 let skipped = verdicts.not_checked();
@@ -176,10 +184,10 @@ impl Report {
                     grouped(walk_steps)
                 ));
             }
-            lines.push(
-                "  next       a higher limit, a smaller --budget, or --engine simulation, which goes deeper"
-                    .into(),
-            );
+            if let Some(FurtherWalks { budget, steps, .. }) = self.exploration.further {
+                lines.push(format!("  further    {} steps of random walks with {budget}", grouped(steps)));
+            }
+            lines.push("  next       a higher limit, or a smaller --budget".into());
         }
     }
 
@@ -193,6 +201,10 @@ impl Report {
             synod_protocol::Violation::heading_of(property, message)
         ));
         lines.push(format!("  {actions}, of {depth} on the checker's path"));
+        lines.push(match self.larger_budget_of_violation() {
+            Some(budget) => format!("  found by a walk beyond these bounds, with the budget {budget}"),
+            None => "  found within these bounds".to_owned(),
+        });
         lines.push(String::new());
         lines.extend(counterexample.diagram(subject, MAX_ROWS).0);
         if !can_be_replayed {
@@ -202,6 +214,18 @@ impl Report {
             );
         }
         self.add_replay_hint(0, lines);
+    }
+
+    /// Returns the budget of the walk that has found the violation, if it is larger than the scope's.
+    fn larger_budget_of_violation(&self) -> Option<Budget> {
+        self.exploration.further.filter(|walks| walks.has_violation).map(|walks| walks.budget)
+    }
+
+    /// Returns the scope's limits as JSON, with those of a larger budget in their place.
+    fn budget_json(&self, larger: Option<Budget>) -> Value {
+        let limits =
+            self.exploration.budget.iter().copied().chain(larger.into_iter().flat_map(Budget::parts));
+        limits.map(|(name, limit)| (name.to_owned(), json!(limit))).collect()
     }
 
     /// Adds the command that plays this one of the files, and the timeline that lies beside it.
@@ -225,7 +249,7 @@ impl Report {
             "algorithm": self.algorithm,
             "scope": explored.scope,
             "nodes": explored.nodes,
-            "budget": explored.budget.iter().map(|(name, part)| ((*name).to_owned(), json!(part))).collect::<serde_json::Map<_, _>>(),
+            "budget": self.budget_json(None),
             "bounds": self.bounds(),
             "engine": self.engine(),
             "verdict": match self.exit() {
@@ -238,6 +262,10 @@ impl Report {
             "depth": explored.counts.depth,
             "exhausted": self.is_exhausted(),
             "walk_steps": explored.walk_steps,
+            "further_walks": explored.further.map(|walks| json!({
+                "budget": self.budget_json(Some(walks.budget)),
+                "steps": walks.steps,
+            })),
             "reached_memory_limit": self.memory_limit.is_some(),
             "calls_never_made": explored.calls_never_made,
             "always": explored.always,
@@ -248,6 +276,7 @@ impl Report {
                 "story": found.counterexample.violation.message(),
                 "depth": found.depth,
                 "actions": found.counterexample.actions().len(),
+                "budget": self.budget_json(self.larger_budget_of_violation()),
                 "replayable": found.can_be_replayed,
             })),
             "files": self.files,
