@@ -7,6 +7,7 @@ use std::{
 };
 
 use synod::explore::{Limits, explore_with_invariants};
+use synod::prelude::{Algorithm, Budget, ModelCheck, NodeId, Opening, Scope};
 use synod::stateright::{Checker, Model};
 
 use crate::{
@@ -18,10 +19,22 @@ use crate::{
 fn stateright_checks_the_register() {
     let clients = vec![vec![Ask::Put(7)], vec![Ask::Get]];
     let model = synod::model::<Register>("requests=2", clients);
-    let checker = model.checker().threads(2).spawn_dfs().join();
+    let checker = model.checker().target_state_count(1_000_000).spawn_dfs().join();
+    assert!(checker.state_count() < 1_000_000, "the search is incomplete");
     checker.assert_properties();
     let own = explore_with_invariants::<Register>(checker.model().scope().clone(), Limits::default());
     assert_eq!(checker.unique_state_count() as u64, own.expect("Synod's search runs").counts.unique);
+}
+
+#[test]
+fn stateright_searches_on_from_an_opening() {
+    let budget = Budget { crashes: 1, timers: 1, requests: 1, ..Budget::default() };
+    let mut scope = Scope::new("written", "a put has returned", 3, Register::config(3), budget);
+    scope.opening = vec![Opening::Call(0, NodeId(1)), Opening::Settle];
+    let check = ModelCheck::<Register>::of_scope(scope).client([Ask::Put(7)]).client([Ask::Get]);
+
+    let check = check.always("The Put Has Returned", |cluster| cluster.calls()[0].returned.is_some());
+    assert_eq!(check.with_stateright().run(), Ok(None));
 }
 
 #[test]
