@@ -8,7 +8,7 @@ use std::sync::{Arc, atomic::Ordering};
 use synod_protocol::Node;
 
 use crate::{
-    Cluster, Counts, Limits, PathChecker, Progress, Watch, bfs,
+    Cluster, Counts, Coverage, Limits, PathChecker, Progress, Watch, bfs,
     engine::SearchResult,
     erased::AnyState,
     guided::Guide,
@@ -23,9 +23,12 @@ const SHARE: u64 = 16;
 /// gets deeper than that is likely to finish, so the walks then get less time.
 const SHALLOW: u64 = 4;
 
-/// A shallow search with this many states is likely to be cut off. The walks with a larger budget begin then,
-/// and do not wait for the minutes that it takes to get there.
-const LARGE_SEARCH: u64 = 5_000;
+/// Even a search that finishes says nothing about a larger budget. So those walks get this many steps early,
+/// or at the latest after the search.
+const MIN_FURTHER_STEPS: u64 = 200_000;
+
+/// After those, they get at least this many steps for each state, which takes about as long as the search.
+const FURTHER_SHARE: u64 = 2;
 
 /// The walks with the two budgets take turns of this many walks. The progress is reported between turns,
 /// because a report may make system calls.
@@ -52,8 +55,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self
     }
 
-    /// Gives half of the walks to a cluster that differs from this one only in its larger budget, if the
-    /// search is cut off or is likely to be. The goals that those walks reach do not count.
+    /// Gives half of the walks to a cluster that differs from this one only in its larger budget. The goals
+    /// that those walks reach do not count.
     #[doc(hidden)]
     #[must_use]
     pub fn with_further(mut self, further: Option<Self>) -> Self {
@@ -100,7 +103,7 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
         plan,
         within: cluster.guide(limits),
         further: cluster.further.as_ref().map(|further| further.guide(limits)),
-        looks_further: false,
+        coverage: &cluster.coverage,
         check_walk: &mut check_walk,
         progress,
         states: 0,
@@ -108,14 +111,15 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     };
     let visited = bfs::Visited::new(limits, progress);
     let searched = bfs::explore(cluster, threads, &visited, &mut |counts| sampler.after_level(counts));
-    if !searched.is_exhausted && searched.path.is_none() {
-        sampler.after_cut_off(searched.counts);
+    if searched.path.is_none() {
+        sampler.after_search(&searched);
     }
 
     let coverage = &cluster.coverage;
-    coverage.walk_steps.store(sampler.within.steps, Ordering::Relaxed);
-    coverage.further_steps.store(sampler.further_steps(), Ordering::Relaxed);
     coverage.has_endless_walk.store(sampler.within.has_endless_walk, Ordering::Relaxed);
+    if let Some(why) = cluster.further.as_ref().and_then(|further| further.coverage.undecided()) {
+        coverage.note_undecided(why);
+    }
 
     let failed_path = match path_checker {
         Some(checker) if searched.path.is_none() => {
@@ -138,8 +142,7 @@ struct Sampler<'a> {
     plan: WalkPlan,
     within: Guide,
     further: Option<Guide>,
-    /// Whether the walks with the larger budget have begun.
-    looks_further: bool,
+    coverage: &'a Coverage,
     check_walk: &'a mut CheckWalk<'a>,
     progress: &'a Progress<'a>,
     /// The search's states at the end of the previous level.
@@ -154,58 +157,70 @@ impl Sampler<'_> {
         self.states = counts.unique;
         let is_shallow = self.within.average_length().is_none_or(|length| counts.depth * SHALLOW <= length);
         let share = if is_shallow { new_states * SHARE } else { new_states / SHARE };
-        self.looks_further |= is_shallow && counts.unique >= LARGE_SEARCH;
 
-        self.walk_until(self.plan.steps.min(self.steps() + share), counts);
+        let within = self.within.steps + share / self.budgets();
+        let early = MIN_FURTHER_STEPS.min(counts.unique * SHARE / self.budgets());
+        self.walk_until(within, within.max(early).max(counts.unique * FURTHER_SHARE), counts);
         !self.has_failed || counts.unique < self.plan.min_states
     }
 
-    /// Gives the walks their last steps, after the search has stopped at a limit.
-    fn after_cut_off(&mut self, counts: Counts) {
-        self.looks_further = true;
-        if self.plan.outlasts_search {
-            self.walk_until(self.plan.steps, counts);
-        } else if self.further.is_some() {
-            self.walk_until(self.plan.steps.min(self.steps() + counts.unique * SHARE), counts);
+    /// Gives the walks their last steps, after the search has ended without a violation.
+    fn after_search(&mut self, searched: &SearchResult) {
+        if self.plan.outlasts_search && !searched.is_exhausted {
+            self.walk_until(u64::MAX, u64::MAX, searched.counts);
+        } else {
+            self.walk_until(0, MIN_FURTHER_STEPS, searched.counts);
         }
+    }
+
+    /// Returns the number of budgets that share the steps of the plan equally.
+    fn budgets(&self) -> u64 {
+        if self.further.is_some() { 2 } else { 1 }
     }
 
     fn further_steps(&self) -> u64 {
         self.further.as_ref().map_or(0, |guide| guide.steps)
     }
 
-    fn steps(&self) -> u64 {
-        self.within.steps + self.further_steps()
-    }
+    /// Walks until each budget has had its number of steps, or all that the plan allows it.
+    fn walk_until(&mut self, within: u64, further: u64, counts: Counts) {
+        let max_steps = self.plan.steps / self.budgets();
+        let mut within = within.min(max_steps);
+        let mut further = if self.further.is_some() { further.min(max_steps) } else { 0 };
 
-    fn walk_until(&mut self, steps: u64, counts: Counts) {
-        while self.steps() < steps && !self.has_failed && (self.progress)(counts) {
-            let steps_before = self.steps();
-            self.take_turn();
-            // If no walk can take a step, the loop would never end.
-            if self.steps() == steps_before {
+        loop {
+            let is_within_due = self.within.steps < within;
+            let is_further_due = self.further_steps() < further;
+            if self.has_failed || !(is_within_due || is_further_due) || !(self.progress)(counts) {
                 return;
+            }
+
+            let is_further = is_further_due && (!is_within_due || self.further_steps() < self.within.steps);
+            // A budget in which no walk can take a step would never reach its number.
+            match (self.take_turn(is_further, max_steps), is_further) {
+                (0, true) => further = 0,
+                (0, false) => within = 0,
+                _ => {}
             }
         }
     }
 
-    /// Takes some walks with the budget that has had fewer steps.
-    fn take_turn(&mut self) {
-        let mut steps_left = self.plan.steps - self.steps();
-        let (guide, is_further) = match &mut self.further {
-            Some(further) if self.looks_further && further.steps < self.within.steps => (further, true),
-            _ => (&mut self.within, false),
+    /// Takes some walks with one budget, and returns their steps.
+    fn take_turn(&mut self, is_further: bool, max_steps: u64) -> u64 {
+        let (guide, reported_steps) = match &mut self.further {
+            Some(further) if is_further => (further, &self.coverage.further_steps),
+            _ => (&mut self.within, &self.coverage.walk_steps),
         };
 
+        let steps_before = guide.steps;
         for _ in 0..WALKS_PER_TURN {
-            let steps_before = guide.steps;
-            let walked = guide.walk(steps_left);
-            steps_left -= guide.steps - steps_before;
-
+            let walked = guide.walk(max_steps - guide.steps);
             self.has_failed = (self.check_walk)(is_further, &walked.path, walked.has_failed);
-            if self.has_failed || steps_left == 0 {
-                return;
+            if self.has_failed || guide.steps == max_steps {
+                break;
             }
         }
+        reported_steps.store(guide.steps, Ordering::Relaxed);
+        guide.steps - steps_before
     }
 }

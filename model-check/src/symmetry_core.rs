@@ -13,9 +13,14 @@ const STATES_TO_TEST: usize = 200;
 /// Tests on the first states whether renaming the nodes commutes with every step. Algorithms with a
 /// [`Symmetry`](crate::Symmetry) promise that.
 ///
+/// Returns whether the test has finished. With seven nodes it takes minutes, so `should_continue` can end it.
+///
 /// # Errors
 /// A renamed state has a step that is not the renamed form of a step of the original state.
-pub(crate) fn check_symmetry(start: &AnyState) -> Result<(), CheckError> {
+pub(crate) fn check_symmetry(
+    start: &AnyState,
+    should_continue: &dyn Fn() -> bool,
+) -> Result<bool, CheckError> {
     let mut visited = HashSet::from([fingerprint(start)]);
     let mut queue = VecDeque::from([start.clone()]);
     let permutations = permutations(start);
@@ -24,6 +29,9 @@ pub(crate) fn check_symmetry(start: &AnyState) -> Result<(), CheckError> {
         let Some(state) = queue.pop_front() else { break };
         let successors: Vec<_> = steps(&state).map(|(_, successor)| successor).collect();
         for permutation in &permutations {
+            if !should_continue() {
+                return Ok(false);
+            }
             check_commutes(&state, &successors, permutation)?;
         }
 
@@ -33,7 +41,7 @@ pub(crate) fn check_symmetry(start: &AnyState) -> Result<(), CheckError> {
             }
         }
     }
-    Ok(())
+    Ok(true)
 }
 
 /// Checks that stepping and then renaming reaches every state that renaming and then stepping reaches.

@@ -413,8 +413,9 @@ pub(crate) fn search(
     progress: &Progress<'_>,
 ) -> Result<SearchResult, CheckError> {
     let symmetry = order == Order::DepthFirst { symmetry: true };
-    if symmetry {
-        symmetry_core::check_symmetry(&start)?;
+    if symmetry && !symmetry_core::check_symmetry(&start, &|| progress(Counts::default()))? {
+        let counts = Counts::default();
+        return Ok(SearchResult { counts, path: None, is_exhausted: false, goal_paths: Vec::new() });
     }
 
     let model = AnyCluster::new(start, properties, order, limits);

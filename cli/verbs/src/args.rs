@@ -259,8 +259,8 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "ENGINE", value_parser = ["bfs", "dfs", "simulation"])]
     pub engine: Option<String>,
 
-    /// If the search is too large to finish, let half of the random walks try 7 more timers and 1 more crash,
-    /// within the algorithm's fault model [default: only for an algorithm without scopes, without --budget]
+    /// Let half of the random walks try 7 more timers, 1 more crash and 1 more broken connection, within the
+    /// algorithm's fault model. Only the default engine has these walks, so leave --engine out [default: only for an algorithm without scopes, without --budget]
     #[arg(long, conflicts_with_all = ["engine", "explore", "show"])]
     pub look_further: bool,
 

@@ -159,6 +159,7 @@ Next:  cd {0}
        cargo test --features spec                                     against the TLA+ spec in spec/
        cargo test --features stateright                               under stateright's search
        cargo run --features program -- run {name}
+       cargo run --features program -- check {name}
        cargo run --features program,synod/nodes -- cluster {name}     as real processes
 
 The first build takes some minutes, and so does the first with each feature. `synod spec spec/Register.tla` checks the spec alone at once.",

@@ -10,8 +10,8 @@ fn survives_faults() {
     Sweep::new::<Register>().check(0..1000);
 }
 
-/// Model-checks three nodes and three clients while one node crashes and one timer fires. If that gives too
-/// many states, `look_further` lets the random walks try more of both.
+/// Model-checks three nodes and three clients while one node crashes and one timer fires. `look_further` lets
+/// random walks try more of both.
 #[test]
 fn holds_in_every_order() {
     let budget = Budget { crashes: 1, timers: 1, requests: 3, ..Budget::default() };

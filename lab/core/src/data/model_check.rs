@@ -42,7 +42,7 @@ pub struct Options {
 pub struct ExtraOptions {
     /// The random walks that accompany a breadth-first search.
     pub walks: Option<WalkPlan>,
-    /// Whether some of those walks get a larger budget, if the search is too large to finish.
+    /// Whether some of those walks get a larger budget.
     pub looks_further: bool,
     /// The progress that is required from each quiescent state.
     pub recovery: Option<Recovery>,

@@ -1,5 +1,8 @@
 //! Runs a model check as a test, and reports how far an incomplete search got.
-use std::sync::Once;
+use std::{
+    sync::{Mutex, PoisonError},
+    time::{Duration, Instant},
+};
 
 use synod_model_check::{
     Budget, Cluster, Counterexample, Counts, Engine, LOST_A_DISK, Limits, Scope, WalkPlan,
@@ -28,8 +31,8 @@ use crate::{
 /// The coverage goal without which a consistency guarantee is vacuous.
 pub(super) const CALL_RETURNED: &str = "a call returned";
 
-/// A search says that it is still running when it has this many states.
-const LONG_SEARCH: u64 = 300_000;
+/// A search says at this interval that it is still running.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 /// The limits of the search.
 #[derive(Clone, Copy, Debug)]
@@ -146,18 +149,21 @@ fn search<A: Simulated>(
     test: &Test,
     memory: &MemoryLimit,
 ) -> Result<SearchOutcome, String> {
-    let SearchLimits { first: min_states, walked: walk_steps, most: max_states } = check.search_limits;
+    let SearchLimits { first: min_states, most: max_states, .. } = check.search_limits;
     let (scope, faults) = check.scope_with_faults()?;
     let (model, further_budget) = model(check)?;
     let coverage = model.coverage();
 
-    let announcement = Once::new();
+    let last_report = Mutex::new(Instant::now());
     let should_continue = |Counts { unique, .. }| {
-        if walk_steps > 0 && (LONG_SEARCH..max_states).contains(&unique) {
-            let name = &test.name;
-            announcement.call_once(|| {
-                print_uncaptured(&format!("{name}: {unique} states checked; continuing up to {max_states}"))
-            });
+        let mut last_report = last_report.lock().unwrap_or_else(PoisonError::into_inner);
+        if last_report.elapsed() >= PROGRESS_INTERVAL {
+            *last_report = Instant::now();
+            let steps = coverage.walk_steps() + coverage.further_steps();
+            print_uncaptured(&format!(
+                "progress: {}: {unique} of at most {max_states} states, and {steps} steps of random walks",
+                test.name
+            ));
         }
         memory.has_room()
     };
@@ -278,7 +284,9 @@ fn missed_goals<A: Simulated>(check: &ModelCheck<A>, outcome: &SearchOutcome) ->
                 "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. {remedy}"
             ));
         }
-        notes.push(format!("not checked: {}: no call is ever answered", A::promise().property()));
+        let why =
+            if outcome.is_exhausted { "no call is ever answered" } else { "no explored path answers a call" };
+        notes.push(format!("not checked: {}: {why}", A::promise().property()));
     }
 
     if check.wipes > 0 && is_missed(LOST_A_DISK) {
@@ -358,7 +366,7 @@ fn remedy<A: Simulated>(
         return Ok(format!("It stopped at {limit}: raise `max_memory`, or use a smaller budget"));
     }
     if check.uses_stateright {
-        return Ok("stateright has tried no longer path: begin deeper with an `Opening`".to_owned());
+        return Ok("stateright takes no walks: to get deeper, begin with an `Opening`".to_owned());
     }
 
     // A lost disk needs a crash, and so does a minority that stays down.

@@ -167,7 +167,7 @@ impl<A: Simulated> ModelCheck<A> {
         ModelCheck { recovery: Some(Recovery::NonBlocking), ..self }
     }
 
-    /// Lets half of the random walks exceed the budget, if the search is too large to be likely to finish.
+    /// Lets half of the random walks exceed the budget.
     ///
     /// They get seven more timers, one more crash, and on [links like TCP](Node::reconnected) one more drop,
     /// as far as [`FAULTS`](Simulated::FAULTS) and [`TRUSTS_TIMERS`](Simulated::TRUSTS_TIMERS) allow each. A

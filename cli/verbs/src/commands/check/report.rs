@@ -104,6 +104,9 @@ impl Report {
                 self.engine()
             ),
         ];
+        if let Some(FurtherWalks { budget, steps, .. }) = explored.further {
+            lines.push(format!("  further    {} steps of random walks with {budget}", grouped(steps)));
+        }
         let always = explored
             .always
             .iter()
@@ -183,9 +186,6 @@ impl Report {
                     "  sampled    longer paths, by {} steps of random walks",
                     grouped(walk_steps)
                 ));
-            }
-            if let Some(FurtherWalks { budget, steps, .. }) = self.exploration.further {
-                lines.push(format!("  further    {} steps of random walks with {budget}", grouped(steps)));
             }
             lines.push("  next       a higher limit, or a smaller --budget".into());
         }
