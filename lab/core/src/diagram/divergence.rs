@@ -1,7 +1,7 @@
 //! Finds the rows in which replicas came to differ for good, so that a failure of convergence shows its cause.
 //!
 //! Correct replicas differ all the time, and agree again. Only the difference that never ends matters.
-use super::Rows;
+use super::{ExtraRow, Rows};
 
 /// A difference may change with every later write. Only its first changes are shown.
 const MAX_CHANGES: usize = 8;
@@ -30,20 +30,26 @@ impl Rows {
     /// Appends those rows of the fault-free phase that lead to the lasting difference. `whole_run` has the
     /// rows of `self`, and then those of that phase.
     pub(crate) fn extend_to_divergence(&mut self, whole_run: &Rows, max_rows: usize) {
-        // A difference that changes for ever would otherwise push its beginning out of the diagram.
-        const MAX_ROWS_AFTER_FIRST: usize = 20;
+        // The steps after the difference has begun show how the replicas fail to repair it.
+        const ROWS_AFTER_BEGINNING: usize = 20;
 
         let changes = &whole_run.divergence.rows;
-        let Some(&first) = changes.first() else { return };
-        let horizon = first.max(self.len()) + MAX_ROWS_AFTER_FIRST;
-        let last = changes.iter().copied().rfind(|row| *row <= horizon).unwrap_or(first);
-
-        let end = max_rows.min(last + 1);
-        if end > self.len() {
-            self.rows.extend_from_slice(&whole_run.rows[self.len()..end]);
+        let Some(&beginning) = changes.first() else { return };
+        let healed_at = self.len();
+        let end = (beginning.max(healed_at) + ROWS_AFTER_BEGINNING).min(whole_run.len()).min(max_rows);
+        if end > healed_at {
+            self.rows.extend_from_slice(&whole_run.rows[healed_at..end]);
         }
         self.divergence.rows = changes.iter().copied().filter(|row| *row < self.len()).collect();
-        // The lanes of any further row are those at the end of the run.
-        self.is_up.clone_from(&whole_run.is_up);
+
+        if end < max_rows {
+            let (first_healed, beginning) = (healed_at + 1, beginning + 1);
+            let text = format!(
+                "no faults from step {first_healed} on; the replicas differ from step {beginning} on"
+            );
+            self.is_up.clone_from(&whole_run.is_up);
+            let is_failing_step = false;
+            self.add_extra(ExtraRow { text, ..ExtraRow::default() }, is_failing_step);
+        }
     }
 }
