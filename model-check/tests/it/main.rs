@@ -9,6 +9,7 @@
 #[cfg(feature = "stateright")]
 mod symmetry;
 mod toys;
+mod walks;
 mod wgl;
 
 #[cfg(feature = "stateright")]

@@ -48,6 +48,13 @@ fn the_reduced_search_still_finds_a_violation_with_its_path() {
 }
 
 #[test]
+fn the_test_of_the_symmetry_can_be_stopped_and_then_proves_nothing() {
+    let cluster = symmetric_voters::<DURABLE_VOTES>("timers=1");
+    let stopped = cluster.check(SYMMETRIC, THREADS, &Limits::default(), &|_| false).expect("it is symmetric");
+    assert_eq!((stopped.is_exhausted, stopped.counts.unique), (false, 0));
+}
+
+#[test]
 fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     let refused = |cluster: Cluster<Voter<DURABLE_VOTES>, LeaderWatch>| {
         cluster

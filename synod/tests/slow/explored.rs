@@ -45,7 +45,7 @@ fn a_cluster_that_answers_nobody_breaks_no_promise_and_fails() {
         &crate::test("mute"),
         SearchLimits::default(),
     );
-    assert_snapshot!(silent.unwrap_err(), @"no client was ever answered, so the consistency check tested nothing. The budget is crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0. If a leader must be elected first, allow timers: timers=2");
+    assert_snapshot!(silent.unwrap_err(), @"no client was ever answered, so the consistency check tested nothing. The budget is crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0. The algorithm's fault model lets no timer fire early, so elect a leader in an `Opening`");
     let idle = explored::<Toy<NONE>>(
         "crashes=1",
         vec![vec![Ask::Get]],

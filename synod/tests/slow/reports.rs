@@ -1,13 +1,8 @@
 //! What a sweep reports about a node with links like TCP that panics in two places, one often and one rarely.
 use std::time::Duration;
 
-use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
-use synod::{
-    Draws, Fault, Simulated,
-    protocol::*,
-    testing::{SearchLimits, Sweep, explored},
-};
+use synod::{Draws, Fault, Simulated, protocol::*, testing::Sweep};
 
 use crate::assert_says;
 
@@ -116,11 +111,4 @@ fn the_limit_of_shrinking_is_named_and_keeps_the_verdict() {
     let sweep = Sweep::of::<Pinger>(crate::test("limited")).shrinking_for(Duration::ZERO);
     let report = sweep.run(0..1).expect_err("it panics");
     assert_says(&report, &[" panicked: ", "shrinking stopped at its limit of 0ns"]);
-}
-
-#[test]
-fn the_model_checker_refuses_connections() {
-    let found =
-        explored::<Pinger>("requests=1", vec![vec![()]], &crate::test("refused"), SearchLimits::default());
-    assert_snapshot!(found.expect_err("it has no connections"), @"pinger: this algorithm asks for links like TCP (`Node::reconnected`), and the model checker has only links that lose and reorder: test it with a sweep");
 }

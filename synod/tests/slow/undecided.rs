@@ -1,0 +1,85 @@
+//! A history on which the promise's checker gives up is no pass, in any engine.
+use synod::{
+    Entry,
+    explore::{Engine, Limits, Options},
+    prelude::*,
+    properties::Judged,
+};
+
+use crate::{Ask, Register, Server};
+
+/// The register, with a checker that gives up on two answers, and rejects three.
+struct Unsure;
+
+impl Algorithm for Unsure {
+    type Node = Server;
+    const NAME: &'static str = "unsure";
+
+    fn config(nodes: u32) -> u32 {
+        nodes
+    }
+}
+
+impl Simulated for Unsure {
+    fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Ask {
+        Register::request(client, nth, draws)
+    }
+
+    fn promise() -> Promise<Server> {
+        Promise::<Server>::own(
+            "few",
+            "Few Answers",
+            |calls| match calls.iter().filter(|call| call.returned.is_some()).count() {
+                0 | 1 => Judged::Kept(String::new()),
+                2 => Judged::Undecided("the solver is missing".to_owned()),
+                _ => Judged::Broken("a third answer".to_owned()),
+            },
+            |_| serde_json::Value::Null,
+        )
+    }
+}
+
+fn check(requests: u8) -> ModelCheck<Unsure> {
+    ModelCheck::new(Budget { requests, ..Budget::default() }).client(vec![Ask::Get; requests.into()])
+}
+
+#[test]
+fn a_test_fails_with_the_reason_unless_it_finds_a_violation() {
+    assert_eq!(check(1).run(), Ok(None));
+    insta::assert_snapshot!(check(2).run().expect_err("it is undecided"), @"Few Answers was not checked, because its checker reached no verdict on a history: the solver is missing");
+    crate::assert_says(&check(3).run().expect_err("it is violated"), &["Few Answers violated"]);
+}
+
+/// It takes a timer to send the lost copy again, so only the walks with a larger budget come to a second answer.
+#[test]
+fn the_walks_that_look_further_need_a_verdict_too() {
+    let [n1, n2] = [NodeId(1), NodeId(2)];
+    let opening = vec![Opening::Call(0, n1), Opening::Settle, Opening::Call(0, n1), Opening::Lose(n2)];
+    let scope = Scope { opening, ..Scope::new("lost", "a copy is lost", 3, 3, Budget::default()) };
+    let check = || ModelCheck::<Unsure>::of_scope(scope.clone()).client([Ask::Get, Ask::Put(7)]);
+
+    assert_eq!(check().run(), Ok(None));
+    crate::assert_says(&check().look_further().run().expect_err("it is undecided"), &["was not checked"]);
+}
+
+#[test]
+fn a_report_does_not_count_as_exhaustive() {
+    let budget = Some("crashes=0,timers=0,requests=2".to_owned());
+    let limits = Limits::default();
+    let options =
+        Options { scope: None, nodes: None, budget, engine: Engine::Bfs, threads: 1, limits, show: None };
+    let check = Entry::of::<Unsure>("").check.expect("every algorithm has a scope");
+
+    let explored = (check.explore)(&options, &|_| true).expect("it can be checked");
+    assert!(explored.found.is_none() && !explored.is_exhausted && !explored.always.contains(&"Few Answers"));
+}
+
+#[test]
+#[cfg(feature = "stateright")]
+fn stateright_fails_too() {
+    let verdicts = |requests| {
+        crate::state_properties::violated_in_stateright(&check(requests), "Every history gets a verdict")
+    };
+    assert_eq!((verdicts(1), verdicts(2)), ([false; 3], [true; 3]));
+    crate::assert_says(&check(2).with_stateright().run().expect_err("it is undecided"), &["was not checked"]);
+}
