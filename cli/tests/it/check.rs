@@ -193,6 +193,8 @@ fn a_search_that_reaches_a_limit_says_what_it_covered() {
         &prints(&folder, &format!("{large} --max-states 500"), 3),
         &["every path of up to", "steps of random walks"],
     );
+    let further = prints(&folder, "check paxos --max-states 500 --look-further", 3);
+    has(&further, "steps of random walks with crashes=1,drops=0,duplicates=0,timers=7");
 
     // This scope has 2,184 states, and three times as many steps.
     has(&prints(&folder, "check raft --scope transfer --engine dfs --max-states 2500", 0), "holds");

@@ -122,8 +122,11 @@ fn is_idle<A: Simulated>(scope: &Scope<A::Node>, test: &Test, memory: &MemoryLim
     Ok(search(&check, test, memory)?.counts.unique == 1)
 }
 
-/// Builds the model of a check, and returns it with the larger budget of its walks, if they have one.
-fn model<A: Simulated>(check: &ModelCheck<A>) -> Result<(Cluster<A::Node, ()>, Option<Budget>), String> {
+/// Builds the model of a check. `further_budget` is that of the walks which look further, if there are any.
+fn model<A: Simulated>(
+    check: &ModelCheck<A>,
+    further_budget: Option<Budget>,
+) -> Result<Cluster<A::Node, ()>, String> {
     let (scope, faults) = check.scope_with_faults()?;
     let build = |budget: Budget| {
         let model = cluster::<A, ()>(Scope { budget, ..scope.clone() }).with_faults(faults.clone());
@@ -133,14 +136,13 @@ fn model<A: Simulated>(check: &ModelCheck<A>) -> Result<(Cluster<A::Node, ()>, O
     #[cfg(feature = "stateright")]
     if check.uses_stateright {
         let model = invariants::with_replays::<A, ()>(build(scope.budget)?);
-        return Ok((model.map_err(|error| format!("{}: {error}", A::NAME))?.searched_by_stateright(), None));
+        return Ok(model.map_err(|error| format!("{}: {error}", A::NAME))?.searched_by_stateright());
     }
 
     let SearchLimits { first: min_states, walked: steps, .. } = check.search_limits;
     let walks = WalkPlan { steps, min_states, outlasts_search: true };
-    let further_budget = if check.looks_further { further_budget::<A>(&scope) } else { None };
     let further = further_budget.map(build).transpose()?;
-    Ok((build(scope.budget)?.with_walks(Some(walks)).with_further(further), further_budget))
+    Ok(build(scope.budget)?.with_walks(Some(walks)).with_further(further))
 }
 
 /// Runs the model checker once, and returns the report of a violation as its error.
@@ -151,7 +153,8 @@ fn search<A: Simulated>(
 ) -> Result<SearchOutcome, String> {
     let SearchLimits { first: min_states, most: max_states, .. } = check.search_limits;
     let (scope, faults) = check.scope_with_faults()?;
-    let (model, further_budget) = model(check)?;
+    let further_budget = if check.looks_further { further_budget::<A>(&scope) } else { None };
+    let model = model(check, further_budget)?;
     let coverage = model.coverage();
 
     let last_report = Mutex::new(Instant::now());

@@ -80,11 +80,9 @@ impl Report {
     /// Formats the speed. It goes to stderr, because it differs between runs.
     pub(super) fn pace(&self) -> String {
         let seconds = self.elapsed.as_secs_f64().max(1e-9);
-        format!(
-            "{:.1} s, {} steps a second",
-            seconds,
-            grouped((self.exploration.counts.generated as f64 / seconds) as u64)
-        )
+        let CheckReport { counts, walk_steps, further, .. } = self.exploration;
+        let steps = counts.generated + walk_steps + further.map_or(0, |walks| walks.steps);
+        format!("{seconds:.1} s, {} steps a second", grouped((steps as f64 / seconds) as u64))
     }
 
     pub(super) fn text(&self, subject: &Subject) -> String {
