@@ -16,9 +16,13 @@ use super::{
     faults::{survives_crashes, survives_early_timers},
     list_scopes, select_scope,
 };
-use crate::{simulated::Simulated, testing::SearchLimits};
+use crate::simulated::Simulated;
 
 type NoInvariants = ();
+
+/// After a walk has failed, the search looks for a shorter counterexample up to this many states. The number
+/// is low because a user's nodes are not optimised.
+const STATES_AFTER_A_FAILED_WALK: u64 = 20_000;
 
 /// Returns the functions of `synod check` for an algorithm without scopes.
 pub(crate) const fn default_model_checker<A: Simulated>() -> ModelChecker {
@@ -47,9 +51,8 @@ fn check_default_scope<A: Simulated>(
 ) -> Result<CheckReport, OptionError> {
     // No user has chosen this budget, so the walks need not keep to it.
     extra.looks_further |= options.budget.is_none();
-    // A user's nodes are not optimised, and a failed walk should not wait long for a shorter counterexample.
     if let Some(walks) = &mut extra.walks {
-        walks.min_states = walks.min_states.min(SearchLimits::default().first);
+        walks.min_states = walks.min_states.min(STATES_AFTER_A_FAILED_WALK);
     }
 
     let (scope, faults) = select_default_scope::<A>(options)?;
