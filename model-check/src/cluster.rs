@@ -88,7 +88,7 @@ pub struct Cluster<N: Node, W> {
     pub(crate) conditions: Conditions<N>,
     /// The random walks that accompany a breadth-first search.
     pub(crate) walk_plan: Option<WalkPlan>,
-    /// The same cluster with a larger budget, which only those walks explore.
+    /// A copy of this cluster with a larger budget. Random walks explore it, and the search does not.
     pub(crate) further: Option<Arc<Cluster<N, W>>>,
     /// Whether stateright does the breadth-first search.
     #[cfg(feature = "stateright")]

@@ -85,7 +85,10 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     let mut replayer = WalkReplayer::default();
     let mut was_further = false;
     let mut check_walk = |is_further: bool, indices: &[usize], has_failed: bool| {
-        let walked = cluster.further.as_ref().filter(|_| is_further).unwrap_or(cluster);
+        let walked = match &cluster.further {
+            Some(further) if is_further => further,
+            _ => cluster,
+        };
         if std::mem::replace(&mut was_further, is_further) != is_further {
             replayer.forget();
         }

@@ -33,7 +33,10 @@ impl Node for Lock {
 
     fn on_timer(&mut self, digit: u8, out: &mut Effects<Self>) {
         if digit != self.entered % DIGITS {
-            return (0..DIGITS).for_each(|digit| out.cancel_timer(digit));
+            for digit in 0..DIGITS {
+                out.cancel_timer(digit);
+            }
+            return;
         }
         self.entered += 1;
         assert!(self.entered < LENGTH, "the lock is open");

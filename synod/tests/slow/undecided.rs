@@ -50,7 +50,7 @@ fn a_test_fails_with_the_reason_unless_it_finds_a_violation() {
     crate::assert_says(&check(3).run().expect_err("it is violated"), &["Few Answers violated"]);
 }
 
-/// It takes a timer to send the lost copy again, so only the walks with a larger budget come to a second answer.
+/// The primary resends a lost copy only at a timeout, so only a larger budget leads to a second answer.
 #[test]
 fn the_walks_that_look_further_need_a_verdict_too() {
     let [n1, n2] = [NodeId(1), NodeId(2)];

@@ -40,9 +40,10 @@ impl<A: Simulated> ModelCheck<A> {
     /// on states and memory belong to [`check`](Self::check), and do not apply. stateright has none by
     /// default, and its `assert_properties` does not notice if one of its own has ended the search.
     ///
-    /// Its `always` properties are all that `check` tests, and that every history gets a verdict. Its `sometimes` properties are your own, that a
-    /// call returns, and the faults that occur within the first 2,000 states. An invariant that remembers
-    /// earlier steps needs a replay of each transition, which makes the search many times slower.
+    /// The model's `always` properties are all that `check` tests, and that every history gets a verdict. Its
+    /// `sometimes` properties are your own, that a call returns, and the faults that occur within the first
+    /// 2,000 states. An invariant that remembers earlier steps needs a replay of each transition, which makes
+    /// the search many times slower.
     ///
     /// # Panics
     /// The options are invalid, or the model cannot check one of the properties.

@@ -16,7 +16,7 @@ type TryBudget<'a> = dyn Fn(Budget, u64) -> Result<Trial, String> + 'a;
 type Limit = fn(&mut Budget) -> &mut u8;
 
 /// Finds a smaller budget that can be exhausted and with which the check passes, and its number of states.
-/// It recommends only budgets of up to `max_states`, and gives up after visiting twice as many.
+/// The result has at most `max_states` states, and the trials end once they have visited twice as many.
 pub(super) fn smaller_budget(
     mut budget: Budget,
     min_crashes: u8,
