@@ -1,7 +1,7 @@
 ---------------------------- MODULE MCChainGrows -----------------------------
 (* A chain that grows twice. Each server learns of a new configuration     *)
 (* before anything else happens.                                           *)
-EXTENDS MCChainReplication
+EXTENDS MCChainBounds
 
 \* An update goes only to a successor that lacks it, and an acknowledgement only to a predecessor that waits for it.
 IsBehind(s) == Successor(s) # None /\ Len(hist[Successor(s)]) < Len(hist[s])

@@ -4,7 +4,7 @@
 (* steps break one of them at once, long before an answer is lost.         *)
 (* MCChainTours checks them.                                               *)
 (***************************************************************************)
-EXTENDS MCChainReplication
+EXTENDS MCChainBounds
 
 (***************************************************************************)
 (* The master                                                              *)

@@ -3,7 +3,7 @@
 (* Scenes for the rules of chain replication that need several epochs, or  *)
 (* several reads. edits.toml names the wrong edits that each one notices.  *)
 (***************************************************************************)
-EXTENDS MCChainReplication
+EXTENDS MCChainBounds
 
 Opens == Init /\ spent = [Nothing EXCEPT !.cue = 1]
 

@@ -2,7 +2,7 @@
 (***************************************************************************)
 (* A scene for the rule of CRAQ that needs three servers and two epochs.   *)
 (***************************************************************************)
-EXTENDS MCCraq
+EXTENDS MCCraqBounds
 
 \* The tail s3 is taken for dead, and does not know. The new tail s2 answers a write, which is still dirty at s1.
 TwoTailsNext ==

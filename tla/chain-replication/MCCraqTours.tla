@@ -3,7 +3,7 @@
 (* The facts that the reads of CRAQ rest on, and tours that check them.    *)
 (* MCChainTours explains what a tour is.                                   *)
 (***************************************************************************)
-EXTENDS MCCraq
+EXTENDS MCCraqBounds
 
 \* The version that the tail tells a read is at least as new as all that was answered or returned before the read came.
 ToldIsFresh == \A r \in reads : r.stage = "told" => r.floor <= r.told

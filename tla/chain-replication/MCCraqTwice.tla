@@ -1,6 +1,6 @@
 ----------------------------- MODULE MCCraqTwice -----------------------------
 (* Scenes with reads of two objects, and with two joins.                   *)
-EXTENDS MCCraq
+EXTENDS MCCraqBounds
 
 Opens == Init /\ spent = [Nothing EXCEPT !.cue = 1]
 

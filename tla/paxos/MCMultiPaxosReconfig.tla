@@ -6,7 +6,7 @@
 (* One acceptor after one other is the hardest change there is: no quorum  *)
 (* of the former ones shares a member with one of the latter.              *)
 (***************************************************************************)
-EXTENDS MCMultiPaxos
+EXTENDS MCMultiPaxosBounds
 
 Only(s) == [members |-> {s}, phase1 |-> 1, phase2 |-> 1]
 

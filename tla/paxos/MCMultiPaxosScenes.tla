@@ -3,7 +3,7 @@
 (* Scenes for the rules of Multi-Paxos that only models of millions of     *)
 (* states would get to by themselves.                                      *)
 (***************************************************************************)
-EXTENDS MCMultiPaxos
+EXTENDS MCMultiPaxosBounds
 
 Opens == Init /\ spent = [Nothing EXCEPT !.cue = 1]
 

@@ -1,7 +1,7 @@
 -------------------------- MODULE MCMultiPaxosTwice --------------------------
 (* Models with two ballots from the constant Ballot, and with two reads    *)
 (* that wait at once.                                                      *)
-EXTENDS MCMultiPaxos
+EXTENDS MCMultiPaxosBounds
 
 \* Anybody begins any ballot, and may give it up.
 BallotsNext == \E s \in Server : (BallotNext(s) /\ Free) \/ MCStepDown(s)

@@ -3,7 +3,7 @@
 (* The models of MCRaft with pre-vote, reads and calls that are tried      *)
 (* again. Every cfg has KeepsTheRest <- KeepsFresh.                        *)
 (***************************************************************************)
-EXTENDS MCRaft, CoreRaft
+EXTENDS MCRaftBounds, CoreRaft
 
 CONSTANTS MaxStepDowns, MaxForgets, MaxReads
 

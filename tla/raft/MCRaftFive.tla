@@ -3,7 +3,7 @@
 (* A scene like those of MCRaftScenes, with five servers: there a leader   *)
 (* needs two replies to commit, and one of them may be of an earlier term. *)
 (***************************************************************************)
-EXTENDS MCRaft
+EXTENDS MCRaftBounds
 
 CONSTANTS s4, s5
 

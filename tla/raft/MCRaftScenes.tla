@@ -4,7 +4,7 @@
 (* Each puts one rule of Raft to the test that the models of MCRaft never  *)
 (* need. edits.toml names a wrong edit of the spec that each one notices.  *)
 (***************************************************************************)
-EXTENDS MCRaft
+EXTENDS MCRaftBounds
 
 OfEach(first, second, third) == s1 :> first @@ s2 :> second @@ s3 :> third
 
