@@ -73,6 +73,12 @@ FourthForThree == <<{}, {}, {}, {s3}>>
 JustHeartbeat(s)   == {<<LastIndex(s), LastIndex(s)>>}
 EndAndHeartbeat(s) == {<<LastIndex(s) - 1, LastIndex(s)>>, <<1, 1>>}
 
+\* For Figure 8: s1 sends its two entries one at a time, so that the old one reaches a majority alone. If s1 has sent only that
+\* one, and knows that s3 has it, s2 may run for term 4.
+OneAtATime(s) == IF currentTerm[s2] < 4 THEN {<<0, 1>>, <<1, 2>>} ELSE {}
+AfterTheOldEntry(s) == /\ s = s2 /\ currentTerm[s2] = 3 /\ leadership[s1].match[s3] = 1
+                       /\ \A m \in Sent("AppendEntries") : m.prev = 0
+
 ------------------------------------------------------------------------------
 \* As Uneven, and s1 has restarted since: no server knows any more that anything is committed.
 Restarted == /\ currentTerm = [s \in Server |-> 1]
