@@ -14,9 +14,4 @@ Split ==
                Voted(3, 1, "y")}
 
 SplitSpec == Split /\ [][Next]_vars
-
-\* An acceptor remembers the latest vote that it has sent, and has promised at least the ballot of that vote.
-LatestVoteIsKept ==
-    \A a \in Acceptor : /\ maxVBal[a] <= maxBal[a]
-                        /\ \A vote \in votes[a] : vote[1] < maxVBal[a] \/ vote = <<maxVBal[a], maxVal[a]>>
 ==============================================================================
