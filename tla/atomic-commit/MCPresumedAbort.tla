@@ -1,6 +1,6 @@
 --------------------------- MODULE MCPresumedAbort ---------------------------
 (* PresumedAbort for the model checkers: witnesses and seeded bugs. *)
-EXTENDS PresumedAbort
+EXTENDS MCPresumedAbortRules
 
 \* A crash between the decision and the last acknowledgement.
 WitCrashAfterDecision ==
@@ -37,6 +37,13 @@ BugTellsAbort == told
 \* It asks for one vote too few.
 BugCommitEarly(n) == \E r \in RM : RM \ {r} \subseteq yes[n]
 
-\* For the cfg without a name. A bounded model ends somewhere, and TLC would call that a deadlock.
+\* For TLC without flags. A bounded model ends somewhere, and TLC would call that a deadlock.
 EndlessSpec == Init /\ [][Next \/ UNCHANGED vars]_vars
+
+\* The default model, which catches the bugs of a lecture. It is as fair as TidySpec, so it also notices who stays in doubt for ever.
+LectureSpec == /\ EndlessSpec
+               /\ \A n \in Run : WF_vars(Decide(n)) /\ WF_vars(Forget(n))
+               /\ \A n \in Run, r \in RM :
+                     /\ WF_vars(HandleVote(n, r)) /\ WF_vars(Learn(n, r)) /\ WF_vars(Ask(n, r))
+                     /\ WF_vars(PresumeAbort(n, r)) /\ WF_vars(TellCommit(n, r)) /\ WF_vars(HandleAck(n, r))
 ==============================================================================

@@ -9,7 +9,7 @@
 (* A bug is a definition that a cfg puts in place of the spec's own; its   *)
 (* cfg must FAIL too, or the property that it breaks watches nothing.      *)
 (***************************************************************************)
-EXTENDS TwoPhase
+EXTENDS MCTwoPhaseRules
 
 WitAllCommit == ~(\A r \in RM : rmState[r] = "committed")
 WitAllAbort  == ~(\A r \in RM : rmState[r] = "aborted")
