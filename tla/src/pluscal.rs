@@ -1,9 +1,8 @@
-//! Warns if a PlusCal algorithm has changed, or may have, since its translation to TLA+, which is all that
-//! either engine reads.
+//! Tells whether a PlusCal algorithm has changed since its translation to TLA+, which is all that either
+//! engine reads.
 //!
-//! The translator records two CRC-32 checksums after `BEGIN TRANSLATION`: one of its printed syntax tree, and
-//! one of the translation. The submodules reproduce that tree, except for procedures, added labels and
-//! renamed symbols.
+//! The translator records two checksums: one of its printed syntax tree, and one of the translation. The
+//! submodules reproduce that tree, except for procedures, added labels and renamed symbols.
 mod tokens;
 mod parse;
 mod print;
@@ -11,15 +10,17 @@ mod print;
 use std::path::Path;
 
 use crate::{TlaError, module::texts_from};
+use print::Printer;
 
 /// Returns a warning for each algorithm in a module, or in one that it extends or instantiates. An algorithm
 /// gets none if both checksums prove its translation current.
+///
+/// # Errors
+/// A translation is missing, or its checksums prove it stale.
 pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
     let mut warnings = Vec::new();
     for (file, text) in texts_from(root) {
-        let begins =
-            |rest: &str| rest.strip_prefix("fair").map_or(rest, str::trim_start).starts_with("algorithm");
-        if !text.split("--").skip(1).any(begins) {
+        if start_of_algorithm(&text).is_none() {
             continue;
         }
         let translate = format!(
@@ -35,10 +36,17 @@ pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
         }
 
         let name = file.display();
-        match compare_checksums(&text).unwrap_or((Part::Unknown, Part::Unknown)) {
+        match compare_checksums(&text) {
             (Part::Unchanged, Part::Unchanged) => {}
+            (Part::Changed, Part::Unchanged) => {
+                let why = format!(
+                    "the translation is stale, because the PlusCal algorithm has changed since; run {translate}"
+                );
+                return Err(TlaError::BadModule { path: file, why });
+            }
+            // Each translator leaves the checksums of the other form as they are, so this may be a new translation.
             (Part::Changed, translation) => warnings.push(format!(
-                "the translation in {name} is stale, because the PlusCal algorithm has changed since; run {translate}{}",
+                "the translation in {name} may be stale, because the PlusCal algorithm does not match its checksum; run {translate}{}",
                 if translation == Part::Changed { ", which discards what was edited by hand in it" } else { "" }
             )),
             (_, Part::Changed) => warnings.push(format!(
@@ -52,40 +60,89 @@ pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
     Ok(warnings)
 }
 
-/// A checksum says this about the algorithm or the translation.
-#[derive(PartialEq)]
+/// A checksum says this about the algorithm or the translation. The most reassuring result is the least.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Part {
     Unchanged,
-    Changed,
     Unknown,
+    Changed,
+}
+
+/// The two forms in which translators record their checksums.
+#[derive(Clone, Copy, PartialEq)]
+enum Form {
+    /// `chksum(pcal) = "…" /\ chksum(tla) = "…"` covers the tree as the translation has left it.
+    Crc32,
+    /// Translator 1.9 writes `PCal-…` and `TLA-…`, and covers the tree as it was parsed.
+    Md5,
+}
+
+impl Form {
+    /// Returns the recorded checksums of the algorithm and of the translation. `header` and `footer` are the
+    /// lines around the translation.
+    fn recorded(self, header: &str, footer: &str) -> [Option<u128>; 2] {
+        let places = match self {
+            Form::Crc32 => [(header, "chksum(pcal) = \""), (header, "chksum(tla) = \"")],
+            Form::Md5 => [(header, "PCal-"), (footer, "TLA-")],
+        };
+        places.map(|(line, prefix)| {
+            let digits = line.rsplit_once(prefix)?.1.split(['"', ' ']).next()?;
+            u128::from_str_radix(digits, 16).ok()
+        })
+    }
+
+    fn checksum(self, text: &str) -> u128 {
+        match self {
+            Form::Crc32 => crc32fast::hash(text.as_bytes()).into(),
+            Form::Md5 => u128::from_be_bytes(md5::compute(text).0),
+        }
+    }
 }
 
 /// Returns what the checksums say about the algorithm and about its translation.
-fn compare_checksums(text: &str) -> Option<(Part, Part)> {
-    let (header, rest) = text.split_once("BEGIN TRANSLATION")?.1.split_once('\n')?;
-    let translation = rest.split_once("END TRANSLATION")?.0.rsplit_once('\n').unwrap_or_default().0;
-    let recorded = |name| {
-        let digits = header.split_once(&format!("chksum({name}) = \""))?.1.split_once('"')?.0;
-        u32::from_str_radix(digits, 16).ok()
+fn compare_checksums(text: &str) -> (Part, Part) {
+    let Some((header, translation, footer)) = split_translation(text) else {
+        return (Part::Unknown, Part::Unknown);
     };
 
-    let algorithm = recorded("pcal").and_then(|checksum| compare_algorithm(text, translation, checksum));
-    let translation = match recorded("tla") {
-        Some(checksum) if checksum == crc32fast::hash(translation.replace('\n', "").as_bytes()) => {
-            Part::Unchanged
+    let mut results = Vec::new();
+    for form in [Form::Crc32, Form::Md5] {
+        let [of_algorithm, of_translation] = form.recorded(header, footer);
+        if of_algorithm.is_none() && of_translation.is_none() {
+            continue;
         }
-        // The checksum of other text depends on Java's character set.
-        Some(_) if translation.is_ascii() => Part::Changed,
-        _ => Part::Unknown,
-    };
-    Some((algorithm.unwrap_or(Part::Unknown), translation))
+
+        let algorithm = of_algorithm.and_then(|sum| compare_algorithm(text, translation, form, sum));
+        let translation = match of_translation {
+            Some(sum) if sum == form.checksum(&translation.replace('\n', "")) => Part::Unchanged,
+            // The checksum of other text depends on Java's character set.
+            Some(_) if translation.is_ascii() => Part::Changed,
+            _ => Part::Unknown,
+        };
+        results.push((algorithm.unwrap_or(Part::Unknown), translation));
+    }
+
+    // A file that has met both translators has both forms, and the one that fits the translation is the later.
+    let later = results.into_iter().min_by_key(|(algorithm, translation)| (*translation, *algorithm));
+    later.unwrap_or((Part::Unknown, Part::Unknown))
 }
 
-fn compare_algorithm(text: &str, translation: &str, checksum: u32) -> Option<Part> {
-    // Every `--fair algorithm` has the same checksum, and no checksum covers the options.
-    let start = text.find("--algorithm")? + "--algorithm".len();
+/// Returns the rest of the line `BEGIN TRANSLATION`, the translation, and the rest of the line that ends it.
+fn split_translation(text: &str) -> Option<(&str, &str, &str)> {
+    let (header, rest) = text.split_once("BEGIN TRANSLATION")?.1.split_once('\n')?;
+    let (translation, rest) = rest.split_once("END TRANSLATION")?;
+    Some((
+        header,
+        translation.rsplit_once('\n').unwrap_or_default().0,
+        rest.lines().next().unwrap_or_default(),
+    ))
+}
+
+fn compare_algorithm(text: &str, translation: &str, form: Form, checksum: u128) -> Option<Part> {
+    let (start, is_fair) = start_of_algorithm(text)?;
     let has_options = text.split("PlusCal").skip(1).any(|rest| rest.trim_start().starts_with("options"));
-    if text[..start].contains("--fair") || has_options {
+    // Every `--fair algorithm` has the same CRC, and no checksum covers the options.
+    if is_fair && form == Form::Crc32 || has_options {
         return None;
     }
     let tokens = tokens::tokenize(text, start);
@@ -93,13 +150,14 @@ fn compare_algorithm(text: &str, translation: &str, checksum: u32) -> Option<Par
 
     // If the translation's fairness is not the algorithm's, the cause is either an edit or the translator's
     // command line.
-    let declares_fairness = algorithm.processes.iter().any(|process| process.fairness.is_some());
-    let fairness_differs =
-        translation.contains("WF_vars(Next)") || declares_fairness != translation.contains("F_vars(");
+    let declares_fairness = is_fair || algorithm.processes.iter().any(|process| process.fairness.is_some());
+    let fairness_differs = is_fair != translation.contains("WF_vars(Next)")
+        || declares_fairness != translation.contains("F_vars(");
+    let is_translated = form == Form::Crc32;
     for default_fairness in ["unfair", "wf", "sf"] {
         for prints_columns in [true, false] {
-            let mut printer = print::Printer { prints_columns, default_fairness, is_lossy: false };
-            if crc32fast::hash(printer.algorithm(&algorithm)?.as_bytes()) == checksum {
+            let mut printer = Printer { is_translated, prints_columns, default_fairness, is_lossy: false };
+            if form.checksum(&printer.algorithm(&algorithm)?) == checksum {
                 let is_proof = !printer.is_lossy && default_fairness == "unfair" && !fairness_differs;
                 return is_proof.then_some(Part::Unchanged);
             }
@@ -114,6 +172,21 @@ fn compare_algorithm(text: &str, translation: &str, checksum: u32) -> Option<Par
     };
     let mut defined_names = translation.lines().filter_map(|line| line.split([' ', '(']).next());
     // The translator records a renamed label or variable only in a comment of this wording.
-    let is_rewritten = translation.contains(" changed to ") || defined_names.any(may_be_added);
+    let is_renamed = is_translated && translation.contains(" changed to ");
+    let is_rewritten = is_renamed || defined_names.any(may_be_added);
     (!is_rewritten).then_some(Part::Changed)
+}
+
+/// Returns the position after the first `--algorithm` or `--fair algorithm`, and whether it is the latter.
+fn start_of_algorithm(text: &str) -> Option<(usize, bool)> {
+    for (at, _) in text.match_indices("--") {
+        let rest = &text[at + 2..];
+        // An odd number of dashes leaves one over.
+        let rest = rest.strip_prefix('-').unwrap_or(rest);
+        let after_fair = rest.strip_prefix("fair").map(str::trim_start);
+        if let Some(rest) = after_fair.unwrap_or(rest).strip_prefix("algorithm") {
+            return Some((text.len() - rest.len(), after_fair.is_some()));
+        }
+    }
+    None
 }

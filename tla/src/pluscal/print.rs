@@ -1,6 +1,6 @@
-//! Prints an algorithm's syntax tree as the translator does for `chksum(pcal)`. Every space counts.
+//! Prints an algorithm's syntax tree as the translator does for its checksum. Every space counts.
 //!
-//! The translator prints the tree after translating, which has changed it in three ways:
+//! Current translators print the tree after translating, which has changed it in three ways:
 //! 1. The parts of a multiple assignment are sorted by variable.
 //! 2. Inside `if`, `either` and `with`, a jump has become an assignment to `pc`, and the other branches have
 //!    got one too.
@@ -15,6 +15,8 @@ use super::{
 const RAW_NEWLINE: &str = "\r";
 
 pub(super) struct Printer {
+    /// Whether the tree has the three changes.
+    pub is_translated: bool,
     /// Older translators do not print the columns of `/\` and `\/`.
     pub prints_columns: bool,
     /// The translator's options set the fairness of processes that declare none.
@@ -70,7 +72,11 @@ impl Printer {
             // The translator skips what follows an endless loop, so the three changes do not apply there.
             let is_true =
                 |test: &[Token<'_>]| test.iter().all(|token| matches!(token.text, "(" | "TRUE" | ")"));
-            if step.len() > 1 && step[0].keyword == "while" && is_true(&step[0].exprs[0]) {
+            if self.is_translated
+                && step.len() > 1
+                && step[0].keyword == "while"
+                && is_true(&step[0].exprs[0])
+            {
                 return None;
             }
 
@@ -94,9 +100,11 @@ impl Printer {
         let (head, tail) = block.split_at(block.iter().take_while(|inner| inner.label.is_none()).count());
         let after_head = first_label(tail).unwrap_or(next);
 
-        let mut printed: Vec<_> =
-            head.iter().map(|inner| self.statement(inner, after_head, !is_loop)).collect();
-        let stays_as_written = is_loop || (shows_labels && head.is_empty());
+        let mut printed: Vec<_> = head
+            .iter()
+            .map(|inner| self.statement(inner, after_head, self.is_translated && !is_loop))
+            .collect();
+        let stays_as_written = !self.is_translated || is_loop || (shows_labels && head.is_empty());
         if !stays_as_written && jumps(parent) && !head.iter().any(jumps) {
             printed.push(self.jump(after_head));
         }
@@ -152,7 +160,9 @@ impl Printer {
 
     fn assignment(&mut self, sides: &[Vec<Token<'_>>]) -> Option<String> {
         let mut parts = sides.as_chunks().0.to_vec();
-        parts.sort_by_key(|[left, _]| left.first().map(|variable| variable.text));
+        if self.is_translated {
+            parts.sort_by_key(|[left, _]| left.first().map(|variable| variable.text));
+        }
         let parts = parts.iter().map(|[left, right]| {
             let (variable, subscript) = left.split_first()?;
             // The translator lays a subscript out as an expression of its own, and the parser does not.

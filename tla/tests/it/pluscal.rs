@@ -7,7 +7,6 @@ use crate::modules::model_check;
 const BRACES: &str = include_str!("pluscal/braces.tla");
 const WORDS: &str = include_str!("pluscal/words.tla");
 
-const STALE: Option<&str> = Some("is stale, because the PlusCal algorithm has changed since; run `java");
 const EDITED: Option<&str> = Some("was edited by hand, and may differ");
 const CANNOT_TELL: Option<&str> = Some("was checked, and not the PlusCal algorithm");
 
@@ -17,6 +16,15 @@ fn check(tla: &str, expected: Option<&str>) {
     warnings.retain(|warning| warning.contains("pcal.trans"));
     assert_eq!(warnings.len(), expected.iter().len(), "{warnings:?} for {tla}");
     assert!(warnings.concat().contains(expected.unwrap_or_default()), "{warnings:?} for {tla}");
+}
+
+#[track_caller]
+fn assert_stale(tla: &str) {
+    let error = model_check(tla, "INIT Init NEXT Next").expect_err(tla).to_string();
+    assert!(
+        error.contains("is stale, because the PlusCal algorithm has changed since; run `java"),
+        "{error}"
+    );
 }
 
 #[track_caller]
@@ -36,15 +44,35 @@ fn a_current_translation_gets_no_warning() {
 }
 
 #[test]
-fn an_edit_of_the_algorithm_makes_the_translation_stale() {
+fn an_edit_of_the_algorithm_gets_no_verdict() {
     for (from, to) in
         [("stock - 1", "stock - 2"), ("fair", "fair+"), (":+", ":"), (r" \/ count", r"\/ count")]
     {
-        check(&edit(BRACES, from, to), STALE);
+        assert_stale(&edit(BRACES, from, to));
     }
     for (from, to) in [("== 3", "== 4"), ("(* up", "(* down"), ("goto Done", "goto climb")] {
-        check(&edit(WORDS, from, to), STALE);
+        assert_stale(&edit(WORDS, from, to));
     }
+}
+
+/// The translator of `scripts/tlc --jar` wrote this fixture, and hashes the algorithm before it rewrites it.
+#[test]
+fn the_hashes_of_an_older_translator_tell_the_same() {
+    let hashed = include_str!("pluscal/hashed.tla");
+    check(hashed, None);
+    for (from, to) in [("b := 1 || a := 2", "a := 2 || b := 1"), ("deep: a := 3", "deep: a := 4")] {
+        assert_stale(&edit(hashed, from, to));
+    }
+    check(&edit(hashed, "--fair algorithm", "--algorithm"), CANNOT_TELL);
+    check(&edit(hashed, "a' = 3", "a' = 4"), EDITED);
+
+    // Neither translator removes the checksums of the other.
+    check(
+        &edit(hashed, "BEGIN TRANSLATION", r#"BEGIN TRANSLATION (chksum(pcal) = "1" /\ chksum(tla) = "2")"#),
+        None,
+    );
+    let old_sums = edit(&edit(WORDS, "\")\n", "\") PCal-1\n"), "END TRANSLATION", "END TRANSLATION TLA-2");
+    check(&old_sums, None);
 }
 
 #[test]
