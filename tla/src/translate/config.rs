@@ -38,6 +38,7 @@ pub(super) struct Setting {
     pub(super) replacement: Replacement,
 }
 
+#[derive(PartialEq)]
 pub(super) enum Replacement {
     /// `N = 3`
     Value(Literal),
@@ -104,7 +105,38 @@ impl Config {
                 }
             }
         }
+        config.resolve_toolbox_overrides();
+        config.remove_repeated_settings()?;
         Ok(config)
+    }
+
+    /// The Toolbox writes `None = [M] None` as the two entries `None <- [M] def_ov` and `def_ov = None`.
+    fn resolve_toolbox_overrides(&mut self) {
+        for index in 0..self.constants.len() {
+            let Setting { module: Some(_), replacement: Replacement::Definition(name), .. } =
+                &self.constants[index]
+            else {
+                continue;
+            };
+            let second = self.constants.iter().find(|other| other.name == *name && other.module.is_none());
+            if let Some(Setting { replacement: Replacement::Value(value), .. }) = second {
+                self.constants[index].replacement = Replacement::Value(value.clone());
+            }
+        }
+    }
+
+    /// Refuses a second entry for a name. The Toolbox repeats an override for each instance of a module, so
+    /// such an entry may occur again with the same value.
+    fn remove_repeated_settings(&mut self) -> Result<(), SpecError> {
+        for entry in std::mem::take(&mut self.constants) {
+            match self.constants.iter().find(|other| other.name == entry.name && other.module == entry.module)
+            {
+                None => self.constants.push(entry),
+                Some(other) if entry.module.is_some() && other.replacement == entry.replacement => {}
+                Some(_) => return Err(entry.at.invalid(format!("{} has a value already", entry.name))),
+            }
+        }
+        Ok(())
     }
 
     /// Reads an entry of the section `CONSTANT`, after its name.
@@ -121,9 +153,6 @@ impl Config {
         if parser.is_ahead(2, "]") && parser.take("[") {
             module = Some(parser.name()?);
             parser.expect("]")?;
-        }
-        if self.constants.iter().any(|other| other.name == name && other.module == module) {
-            return Err(at.invalid(format!("{name} has a value already")));
         }
 
         let replacement = if is_definition {

@@ -207,11 +207,7 @@ impl<'a> Lowering<'a> {
                 let (left, ty) = self.lower_any(left, cx)?;
                 let ty = if operator.starts_with('\\') { self.types.set(ty) } else { ty };
                 let right = self.lower_value(right, ty, cx)?;
-                let assigns = match &left {
-                    Expr::Prime(_) => cx.role == Role::Next,
-                    Expr::Var(name) => cx.role == Role::Init && self.names.variables.contains(&&**name),
-                    _ => false,
-                };
+                let assigns = self.is_assignable(&left, cx);
                 let test = match operator {
                     "=" if assigns => return Ok(binary_op(Expr::Eq, left, non_assigning(right))),
                     // `x' \in S` assigns each element of `S` in turn. If `x'` has a value already, the engine
@@ -240,7 +236,14 @@ impl<'a> Lowering<'a> {
                 // TLC evaluates these parts of the set first, so an error in one must show even if the subset
                 // test skips it.
                 let eager_parts = self.eager_parts_of(&whole);
-                non_assigning(after_evaluating(eager_parts, self.subset(part, whole)))
+                let test = after_evaluating(eager_parts, self.subset(part.clone(), whole.clone()));
+                if !self.is_assignable(&part, cx) {
+                    return Ok(non_assigning(test));
+                }
+
+                // In current versions of TLC, `x' \subseteq S` assigns as `x' \in SUBSET S` does.
+                let subsets = self.implicit(ImplicitSet::Subsets(whole));
+                Expr::AssignFromSet([part, subsets, non_assigning(test)].into())
             }
             ("UNCHANGED", [inner]) => self.unchanged(inner, cx)?,
             ("[A]_v", [action, subscript]) => {
@@ -260,6 +263,15 @@ impl<'a> Lowering<'a> {
                 formula
             }
         })
+    }
+
+    /// Returns whether the left side of a comparison is a variable that the formula may give a value.
+    fn is_assignable(&self, left: &Expr, cx: Context) -> bool {
+        match left {
+            Expr::Prime(_) => cx.role == Role::Next,
+            Expr::Var(name) => cx.role == Role::Init && self.names.variables.contains(&&**name),
+            _ => false,
+        }
     }
 
     fn lower_temporal(

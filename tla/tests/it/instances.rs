@@ -6,7 +6,7 @@
 //! violated.
 use synod_tla::{Engine, Module, TlaError};
 
-use crate::modules::{empty_spec_dir, verdict_text};
+use crate::modules::{check_modules, empty_spec_dir, verdict_text};
 
 /// The abstract spec that the worker should refine: a job that can finish once.
 const JOB: &str = r"---- MODULE Job ----
@@ -87,4 +87,21 @@ fn an_instance_with_parameters_or_in_a_let_keeps_its_fairness() {
     ] {
         assert_eq!(verdict(lines).as_deref(), Some("Refines"), "{lines}");
     }
+}
+
+#[test]
+fn the_toolbox_replaces_a_definition_of_an_instance_by_a_model_value() {
+    let cell = "VARIABLE content\nEmpty == CHOOSE it : it # 1\nInit == content = Empty";
+    let shelf = "CONSTANTS def_ov_1, def_ov_2\nVARIABLE slot\nC == INSTANCE Cell WITH content <- slot\n\
+        Init == C!Init\nNext == UNCHANGED slot\nInv == slot = def_ov_1";
+    let check = |second_value: &str| {
+        let cfg = format!(
+            "CONSTANT Empty <- [Cell]def_ov_1 def_ov_1 = Empty Empty <- [Cell]def_ov_2 def_ov_2 = {second_value}
+            INIT Init NEXT Next INVARIANT Inv"
+        );
+        check_modules(&[("Shelf", shelf), ("Cell", cell)], &cfg).map_err(|error| error.to_string())
+    };
+
+    assert_eq!(check("Empty").expect("a verdict").outcome.verdict, synod_tla::Verdict::Holds);
+    assert!(check("Other").expect_err("the entries disagree").contains("Empty has a value already"));
 }

@@ -93,3 +93,15 @@ fn a_known_state_can_be_outside_a_constraint_on_the_level() {
     let body = r#"EXTENDS Naturals, TLC  VARIABLE x  Init == x = 0  Next == x' = (x + 1) % 3  Early == TLCGet("level") < 4"#;
     assert_eq!(verdict(&[("M", body)], "INIT Init NEXT Next CONSTRAINT Early INVARIANT Early"), "Early");
 }
+
+#[test]
+fn a_subset_test_assigns_a_variable_that_has_no_value_yet() {
+    let states = |init: &str, next: &str| {
+        let body = format!("EXTENDS Naturals\nVARIABLE up\nInit == {init}\nNext == {next}");
+        check_modules(&[("M", &body)], "INIT Init NEXT Next").expect("a verdict").outcome.distinct
+    };
+    assert_eq!(states("up = {}", r"up' \subseteq 1..3"), 8);
+    assert_eq!(states(r"up \subseteq 1..3", "UNCHANGED up"), 8);
+    assert_eq!(states("up = {}", r"up' \subseteq 1..3 /\ up' \subseteq 2..4"), 4);
+    assert_eq!(states("up = {}", r"up' = {1} /\ up' \subseteq Nat"), 2);
+}
