@@ -28,6 +28,7 @@ mod raft_conform;
 mod raft_full_conform;
 mod paxos_conform;
 mod commit_conform;
+mod coordinator_conform;
 mod chain_conform;
 mod broadcast_conform;
 mod mapreduce_conform;

@@ -8,7 +8,7 @@ use std::{
     thread,
 };
 
-use synod_tla::{Engine, Model, SpecDir, When};
+use synod_tla::{Edit, Engine, Model, SpecDir, When};
 
 /// The models that take a second or so, as many at a time as there are cores.
 #[test]
@@ -72,12 +72,7 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
 #[test]
 fn a_cfg_without_a_name_repeats_a_model_that_holds() {
     let specs = checkout_specs();
-    // The `SPECIFICATION` line is not compared, because the default cfg may name one that lets the last state
-    // stutter, so that TLC finds no deadlock.
-    let bounds = |cfg: &str| {
-        let is_bound = |line: &&str| !line.starts_with("\\*") && !line.starts_with("SPECIFICATION");
-        Some(specs.read(&format!("{cfg}.cfg")).ok()?.lines().filter(is_bound).collect::<Vec<_>>().join("\n"))
-    };
+    let bounds = |cfg: &str| bounds(&specs, cfg);
     assert!(bounds("raft/MCRaft").is_some());
     let module_of = |model: &Model| format!("{}/{}", model.algorithm(), model.module());
     for module in specs.models().iter().map(module_of).collect::<BTreeSet<_>>() {
@@ -86,6 +81,39 @@ fn a_cfg_without_a_name_repeats_a_model_that_holds() {
             specs.models().iter().filter(|model| module_of(model) == module && model.breaks.is_none());
         assert!(holding.any(|model| bounds(&model.cfg).as_ref() == Some(&default_bounds)), "{module}.cfg");
     }
+}
+
+/// A student's first edit is checked with the default model. `edits.rs` makes each of these edits.
+#[test]
+fn the_default_model_of_each_main_spec_must_catch_the_bugs_of_a_lecture() {
+    const MAIN_MODELS: &[&str] = &[
+        "raft/MCRaft",
+        "paxos/MCPaxos",
+        "paxos/MCMultiPaxos",
+        "atomic-commit/MCTwoPhase",
+        "atomic-commit/MCPresumedAbort",
+        "atomic-commit/MCThreePhase",
+        "atomic-commit/MCPaxosCommit",
+        "chain-replication/MCChainReplication",
+        "chain-replication/MCCraq",
+    ];
+    let specs = checkout_specs();
+    let edits = Edit::all(&specs).expect("the lists of edits");
+
+    for module in MAIN_MODELS {
+        let lecture = format!("{module}.small_lecture");
+        assert_eq!(specs.model(&lecture).expect("it is on the list").when, When::Test, "{lecture}");
+        assert_eq!(bounds(&specs, module), bounds(&specs, &lecture), "{module}.cfg");
+        let bugs = edits.iter().filter(|edit| edit.model == lecture).count();
+        assert!(bugs >= 5, "edits.toml has only {bugs} bugs for {lecture}");
+    }
+}
+
+/// Returns a cfg without its comments and its `SPECIFICATION`. A default cfg may name one that lets the last
+/// state stutter, so that TLC finds no deadlock.
+fn bounds(specs: &SpecDir, cfg: &str) -> Option<String> {
+    let is_bound = |line: &&str| !line.starts_with("\\*") && !line.starts_with("SPECIFICATION");
+    Some(specs.read(&format!("{cfg}.cfg")).ok()?.lines().filter(is_bound).collect::<Vec<_>>().join("\n"))
 }
 
 /// The built-in engine checks the small models alone. The larger ones show that it reads a spec as TLC does,

@@ -140,7 +140,6 @@ fn runs_in_which_acceptors_change_are_behaviours_of_the_spec() {
         faults: &Fault::DEFAULT,
         max_events: 2_500,
     };
-    // A server takes a snapshot when new acceptors take over, so a restart rarely executes a change again.
     let required_actions = [
         "Choose.reconfigured",
         "Learn.reconfigured",
@@ -151,6 +150,22 @@ fn runs_in_which_acceptors_change_are_behaviours_of_the_spec() {
         "AnswerReads",
     ];
     assert_runs_conform_with_setup::<MultiPaxos>(&runs, &reconfiguring_setup(&runs, 60), &required_actions);
+}
+
+/// A server takes a snapshot when new acceptors take over. So a restart executes a change again only within
+/// the window, which is long here.
+#[test]
+#[ignore = "slow"]
+fn runs_in_which_a_restart_executes_a_change_again_are_behaviours_of_the_spec() {
+    let config = |nodes| Config { window: 100, ..MultiPaxos::config(nodes) };
+    let runs =
+        Runs { seeds: 4, cluster_sizes: &[4], operations: 60, faults: &[Fault::Crash], max_events: 1_500 };
+    let setup = RunSetup {
+        time: Duration::from_secs(20),
+        overrides: &[("load.churn", "4")],
+        ..runs.setup_with(config)
+    };
+    assert_runs_conform_with_setup::<MultiPaxos>(&runs, &setup, &["Reexecute.reconfigured"]);
 }
 
 #[test]
