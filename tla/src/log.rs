@@ -49,6 +49,7 @@ mod attempts;
 mod interleaved;
 mod shape;
 mod blame;
+mod waiting;
 mod verdict;
 
 /// Checks that a log in JSON Lines is a behaviour of a spec, and that it satisfies the invariants and action

@@ -26,8 +26,8 @@ pub(super) struct Access {
     pattern: Pattern,
     /// The digest of the element, if a step has shown it.
     pub(super) element: Option<u64>,
-    /// Whether this is a guard that all steps of the line share, so that it cannot allow further ones once it
-    /// holds.
+    /// Whether this is a read in a guard that all steps of the line share. Once the guard holds, another value
+    /// here can allow no further step.
     pub(super) is_common_guard: bool,
 }
 
@@ -55,8 +55,8 @@ impl Access {
         pattern.sort_unstable();
         pattern.dedup_by_key(|(path, _)| *path);
 
-        let is_common_guard = usage.kind == Kind::Has
-            && usage.guard_for.as_ref().is_some_and(|names| names.iter().all(|name| name.is_fixed_by(line)));
+        let is_common_guard =
+            usage.guard_for.as_ref().is_some_and(|names| names.iter().all(|name| name.is_fixed_by(line)));
         Access {
             variable: usage.variable,
             kind: usage.kind,

@@ -14,7 +14,11 @@
 //!
 //! The searched formula is the next-state relation, which the module `narrow` has specialised to the logged
 //! action. That module inserts `Expr::HostQuery` nodes, which read the line's arguments and variables.
-use std::{cmp::Reverse, iter};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    iter,
+};
 
 use serde_json::Value as Json;
 
@@ -49,19 +53,11 @@ pub(super) fn explain_line(
     line: &LogLine,
     before: &[PossibleState],
 ) -> (PathScore, RejectedLine) {
-    stepper.queries.line.replace(line.clone().into());
-    let formula = stepper
-        .evaluator
-        .compile(|compiler| narrowed_formula(line.action.as_deref(), model, &stepper.queries, compiler));
-    let (formula, _) = stepper.relaxation.apply(formula, &model.spec.vars, line.action.is_none());
+    let formula = formula_of(stepper, model, line);
     let mut search = Search::new(stepper, model, line);
     // No state precedes the initial one, so its search starts from an empty state.
     for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
-        // The evaluator's first slots hold the current and the next value of each variable.
-        search.evaluator.machine.slots[..2 * model.spec.vars.len()].fill(None);
-        search.evaluator.machine.load(state);
-        search.state = state.to_vec();
-        search.walk(&formula, Context::default(), &[], PathScore::default());
+        search.walk_from(state, &formula);
     }
     let unexplained = || (PathScore::default(), Vec::new(), search.state);
     let (score, mut details, state) = search.best.unwrap_or_else(unexplained);
@@ -78,6 +74,31 @@ pub(super) fn explain_line(
         ));
     }
     (score, RejectedLine { log: None, line: line.number, why, details, state: state_text(model, &state) })
+}
+
+/// Returns the states that a rejected line would lead to if one false guard were ignored. They are those that
+/// differ least from the logged variables.
+pub(super) fn forced_successors(
+    stepper: &mut Stepper<'_>,
+    model: &TranslatedModel,
+    line: &LogLine,
+    before: &[State],
+) -> Vec<State> {
+    let formula = formula_of(stepper, model, line);
+    let mut search = Search { forced: Some(BTreeMap::new()), ..Search::new(stepper, model, line) };
+    for state in before {
+        search.walk_from(state, &formula);
+    }
+    search.forced.unwrap_or_default().into_values().next().into_iter().flatten().collect()
+}
+
+/// Returns the action of a line, with the source text of its conditions.
+fn formula_of(stepper: &mut Stepper<'_>, model: &TranslatedModel, line: &LogLine) -> Expr {
+    stepper.queries.line.replace(line.clone().into());
+    let formula = stepper
+        .evaluator
+        .compile(|compiler| narrowed_formula(line.action.as_deref(), model, &stepper.queries, compiler));
+    stepper.relaxation.apply(formula, &model.spec.vars, line.action.is_none()).0
 }
 
 /// Explains a line after which every possible state has violated some property. A property that all of them
@@ -168,12 +189,34 @@ struct Search<'a, 'm> {
     visits: usize,
     /// The best path so far: its score, its explanation, and the state in which it starts.
     best: Option<(PathScore, Vec<String>, State)>,
+    /// If this is set, a path may ignore one false guard. The states at the ends of the paths are collected
+    /// here, by the number of variables that differ from the line, and by `has_ignored_guard`.
+    forced: Option<BTreeMap<(usize, bool), BTreeSet<State>>>,
+    has_ignored_guard: bool,
 }
 
 impl<'a, 'm> Search<'a, 'm> {
     fn new(stepper: &'a mut Stepper<'m>, model: &'a TranslatedModel, line: &'a LogLine) -> Self {
         let Stepper { evaluator, queries, .. } = stepper;
-        Search { evaluator, queries, model, line, state: Vec::new(), visits: 0, best: None }
+        Search {
+            evaluator,
+            queries,
+            model,
+            line,
+            state: Vec::new(),
+            visits: 0,
+            best: None,
+            forced: None,
+            has_ignored_guard: false,
+        }
+    }
+
+    fn walk_from(&mut self, state: &[Value], formula: &'a Expr) {
+        // The evaluator's first slots hold the current and the next value of each variable.
+        self.evaluator.machine.slots[..2 * self.model.spec.vars.len()].fill(None);
+        self.evaluator.machine.load(state);
+        self.state = state.to_vec();
+        self.walk(formula, Context::default(), &[], PathScore::default());
     }
 
     /// Follows each path through `formula` and then through the conjuncts in `rest`, and keeps the best
@@ -252,10 +295,13 @@ impl<'a, 'm> Search<'a, 'm> {
                 vec![format!("the spec has only other arguments here, such as ({})", values.join(", "))]
             }),
             Expr::HostQuery(..) => self.walk_rest(rest, PathScore { has_matched_arguments: true, ..score }),
-            _ if self.is_false(formula) => {
-                self.keep_if_best(score, |search| search.explain_false(formula, context))
+            _ if !self.is_false(formula) => self.walk_rest(rest, score),
+            _ if self.forced.is_some() && !self.has_ignored_guard => {
+                self.has_ignored_guard = true;
+                self.walk_rest(rest, score);
+                self.has_ignored_guard = false;
             }
-            _ => self.walk_rest(rest, score),
+            _ => self.keep_if_best(score, |search| search.explain_false(formula, context)),
         }
     }
 
@@ -283,7 +329,12 @@ impl<'a, 'm> Search<'a, 'm> {
             difference(self.line, &self.model.spec.vars[*index], json, value)
         };
         let all: Vec<_> = self.line.state.iter().filter_map(differing).collect();
-        if !all.is_empty() {
+        if let Some(forced) = &mut self.forced {
+            let next = &self.evaluator.machine.slots[self.state.len()..2 * self.state.len()];
+            if let Some(state) = next.iter().cloned().collect() {
+                forced.entry((all.len(), self.has_ignored_guard)).or_default().insert(state);
+            }
+        } else if !all.is_empty() {
             self.keep_if_best(PathScore { differences: Some(Reverse(all.len())), ..score }, |_| all);
         }
     }

@@ -261,6 +261,7 @@ impl Analysis {
                 self.value(body, facts);
             }
             Expr::Action(_, body) => self.value(body, facts),
+            Expr::Enabled(action) => self.value(action, &facts.in_enabled()),
             _ => {
                 for part in children(expr) {
                     self.value(part, facts);

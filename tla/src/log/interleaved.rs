@@ -12,6 +12,7 @@ use super::{
     source::Source,
     stepper::{Stepper, properties},
     verdict::{Outcome, Task, choice_text, evaluation_error_text},
+    waiting,
 };
 use crate::Status;
 
@@ -50,6 +51,21 @@ fn rising_times(lines: &[Rc<LogLine>]) -> Option<Vec<i128>> {
         times.push(line.time?.max(times.last().copied().unwrap_or(i128::MIN)));
     }
     Some(times)
+}
+
+/// Adds the other lines that may be at fault to the summary of the blamed one.
+fn name_other_suspects(logs: &mut [LogProgress], blamed: usize, suspects: &BTreeSet<usize>) {
+    let mut others = Vec::new();
+    for LogProgress { name, next, .. } in suspects.iter().filter(|log| **log != blamed).map(|log| &logs[*log])
+    {
+        others.extend(next.as_ref().map(|next| format!("line {} of {name}", next.line)));
+    }
+
+    if let Some(misfit) = &mut logs[blamed].next
+        && !others.is_empty()
+    {
+        misfit.why += &format!("; the fault may also be at {}", others.join(" or "));
+    }
 }
 
 struct Validation<'a, 's> {
@@ -181,8 +197,8 @@ impl Validation<'_, '_> {
         Ok(())
     }
 
-    /// Explains the next line of each log. The one that comes closest to fitting is blamed, since the others
-    /// usually wait for its messages.
+    /// Explains the next line of each log. Of those that wait for no other log, the one that comes closest to
+    /// fitting is blamed.
     fn explain_frontier(&mut self, outcome: &mut Outcome) -> Result<(), LogError> {
         let Attempts { run, stepper, frontier, .. } = &self.attempts;
         let model = self.task.model_with_source_text()?;
@@ -215,8 +231,17 @@ impl Validation<'_, '_> {
             scores.push((score, Reverse(log)));
         }
 
-        outcome.misfit =
-            scores.into_iter().max().and_then(|(_, Reverse(log))| outcome.logs[log].next.clone());
+        let stuck =
+            scores.iter().filter(|(score, _)| score.is_some()).map(|(_, Reverse(log))| *log).collect();
+        let suspects = waiting::suspects(run, stepper, &model, frontier, &stuck);
+        let blamed = scores
+            .into_iter()
+            .max_by_key(|&(score, Reverse(log))| (suspects.contains(&log), score, Reverse(log)));
+        if let Some((_, Reverse(blamed))) = blamed {
+            name_other_suspects(&mut outcome.logs, blamed, &suspects);
+            outcome.misfit.clone_from(&outcome.logs[blamed].next);
+        }
+
         let unknown = Vec::from_iter(stepper.relaxation.variables.iter().cloned());
         if !unknown.is_empty() {
             outcome.notes.push(format!("the lines do not fit for any values of {}, which were left out; an earlier line may be wrong too", unknown.join(", ")));

@@ -1,7 +1,7 @@
 //! Describes what is known about a value before a step is evaluated, such as "a record whose `to` is the
 //! first argument".
 //!
-//! A `Term` belongs to an action, and becomes a `Pattern` with the arguments of a line. Both know only
+//! A `Term` belongs to an action, and becomes a `Pattern` with the arguments and variables of a line. Both know only
 //! numbers and names, by their hashes. Values can be equal only if their patterns agree wherever both know
 //! something, so a collision merely hides a difference.
 use serde_json::Value as Json;
@@ -29,6 +29,31 @@ pub(super) enum Origin {
     Constant(u64),
     /// The index of a logged argument, and a path into it.
     Argument(usize, Vec<u64>),
+    /// The index of a variable that the line may log, and the keys that lead into its new value.
+    Variable(usize, Vec<Origin>),
+}
+
+impl Origin {
+    /// Returns the part of a line that has this value.
+    fn logged<'a>(&self, line: &'a LogLine) -> Option<&'a Json> {
+        match self {
+            Origin::Constant(_) => None,
+            Origin::Argument(index, path) => {
+                let argument = line.arguments.as_ref()?.get(*index)?.as_ref()?;
+                path.iter().try_fold(argument, |json, key| member(json, *key))
+            }
+            Origin::Variable(index, keys) => {
+                keys.iter().try_fold(line.state.get(index)?, |json, key| member(json, key.atom(line)?))
+            }
+        }
+    }
+
+    fn atom(&self, line: &LogLine) -> Option<u64> {
+        match self {
+            Origin::Constant(atom) => Some(*atom),
+            _ => json_atom(self.logged(line)?),
+        }
+    }
 }
 
 impl Term {
@@ -42,9 +67,19 @@ impl Term {
             ([], Origin::Argument(index, inner)) => {
                 Some((Vec::new(), Origin::Argument(*index, [inner, &[key][..]].concat())))
             }
+            ([], Origin::Variable(index, keys)) => {
+                Some((Vec::new(), Origin::Variable(*index, [keys, &[Origin::Constant(key)][..]].concat())))
+            }
             _ => None,
         };
         Term(self.0.iter().filter_map(narrow).collect())
+    }
+
+    /// Returns the constant or the argument that is the whole value.
+    pub(super) fn as_key(&self) -> Option<Origin> {
+        let is_key =
+            |(path, origin): &&(Vec<u64>, Origin)| path.is_empty() && !matches!(origin, Origin::Variable(..));
+        self.0.iter().find(is_key).map(|(_, origin)| origin.clone())
     }
 
     /// Returns the term of a function that has this value at a key.
@@ -69,10 +104,8 @@ impl Term {
             let path = path.iter().copied().fold(root, mix);
             match origin {
                 Origin::Constant(atom) => pattern.push((path, *atom)),
-                Origin::Argument(index, inner) if let Some(json) = logged(line, *index, inner) => {
-                    describe_json(json, path, MAX_DEPTH, pattern)
-                }
-                Origin::Argument(..) => {}
+                _ if let Some(json) = origin.logged(line) => describe_json(json, path, MAX_DEPTH, pattern),
+                _ => {}
             }
         }
     }
@@ -85,20 +118,23 @@ impl Term {
     }
 }
 
-fn logged<'a>(line: &'a LogLine, argument: usize, path: &[u64]) -> Option<&'a Json> {
-    let mut json = line.arguments.as_ref()?.get(argument)?.as_ref()?;
-    for key in path {
-        let Form::Object(members) = Form::of(json) else { return None };
-        (_, json) = members.iter().find(|(name, _)| hash_of_key(name) == Some(*key))?;
+fn member(json: &Json, key: u64) -> Option<&Json> {
+    let Form::Object(members) = Form::of(json) else { return None };
+    members.iter().find(|(name, _)| hash_of_key(name) == Some(key)).map(|(_, member)| member)
+}
+
+fn json_atom(json: &Json) -> Option<u64> {
+    match Form::of(json) {
+        Form::Int(number) => Some(number as u64),
+        Form::Text(text) => Some(hash_of_text(text)),
+        _ => None,
     }
-    Some(json)
 }
 
 /// An array says nothing, because it may be a set in any order.
 fn describe_json(json: &Json, path: u64, depth: usize, pattern: &mut Pattern) {
+    pattern.extend(json_atom(json).map(|atom| (path, atom)));
     match Form::of(json) {
-        Form::Int(number) => pattern.push((path, number as u64)),
-        Form::Text(text) => pattern.push((path, hash_of_text(text))),
         Form::Object(members) if depth > 0 && members.len() <= MAX_KEYS => {
             for (name, member) in members {
                 if let Some(key) = hash_of_key(name) {

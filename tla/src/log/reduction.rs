@@ -2,7 +2,7 @@
 //!
 //! A line *may go first* if it can be moved in front of any remaining lines of the other logs, and of any
 //! unlogged steps. If such a line fits but leads nowhere, no other order helps. So independent lines do not
-//! multiply.
+//! multiply. Otherwise only its *rivals* need trying, and theirs: those logs are a stubborn set (Valmari 1990).
 //!
 //! The text of a line rarely says which message it will send, so it would conflict with every receipt. But
 //! after the search has exhausted all that follows a line, it has *seen* each message that the others can
@@ -135,8 +135,10 @@ impl<'a> Reduction<'a> {
         let mut all = Access::of_logged_state(line);
         for usage in &self.footprints[&line.action] {
             match usage.query.zip(changes) {
-                Some((query, changes)) => all
-                    .extend(elements(changes, query).map(|element| Access::new(usage, line, Some(element)))),
+                Some((query, changes)) => all.extend(
+                    elements(changes, query, usage, line)
+                        .map(|element| Access::new(usage, line, Some(element))),
+                ),
                 None => all.push(Access::new(usage, line, None)),
             }
         }
@@ -151,7 +153,7 @@ impl<'a> Reduction<'a> {
         let line = &self.run.logs[log][position];
         for usage in &self.footprints[&line.action] {
             let (Kind::Add, Some(query)) = (usage.kind, usage.query) else { continue };
-            for element in elements(changes, query) {
+            for element in elements(changes, query, usage, line) {
                 if self.known_additions.insert((log, position, query, element.digest())) {
                     self.added.add(&Access::new(usage, line, Some(element)), log, position);
                 }
@@ -159,24 +161,32 @@ impl<'a> Reduction<'a> {
         }
     }
 
-    /// Returns whether a line may go first. For one that does not fit, that means that it never will.
-    pub(super) fn may_go_first(
+    /// Returns the logs whose remaining lines keep a line from going first. For a line that does not fit, those
+    /// are the logs that may make it fit. Unlogged actions count as one more log.
+    pub(super) fn rivals(
         &mut self,
         head: Head<'_>,
         successors: &[State],
         changes: &[(usize, Value)],
         evidence: Evidence,
-    ) -> bool {
+    ) -> BTreeSet<usize> {
         let line = &self.run.logs[head.log][head.positions[head.log]];
+        let mut rivals = BTreeSet::new();
         for access in self.accesses(line, Some(changes)) {
-            if (evidence != Evidence::DoesNotFit || access.kind.reads())
-                && self.conflicts(&access, head, successors, evidence)
-            {
-                self.contended.insert(access.variable);
-                return false;
+            // A line that does not fit depends only on what it reads. One that fits has passed its guards.
+            let matters =
+                if evidence == Evidence::DoesNotFit { access.kind.reads() } else { !access.is_common_guard };
+            if !matters {
+                continue;
             }
+
+            let conflicts = self.conflicts(&access, head, successors, evidence);
+            if rivals.is_empty() && !conflicts.is_empty() {
+                self.contended.insert(access.variable);
+            }
+            rivals.extend(conflicts.iter().map(|other| other.log));
         }
-        true
+        rivals
     }
 
     fn conflicts(
@@ -185,7 +195,7 @@ impl<'a> Reduction<'a> {
         head: Head<'_>,
         successors: &[State],
         evidence: Evidence,
-    ) -> bool {
+    ) -> Vec<Occurrence> {
         let targets = access.targets(head.state);
         let has =
             |set: &Value, element: Option<u64>| set.items().iter().any(|item| Some(item.digest()) == element);
@@ -198,7 +208,6 @@ impl<'a> Reduction<'a> {
             && self.queues.is_next(access, head, successors);
 
         let commutes_here = |other: Kind| match (access.kind, other) {
-            (Kind::Has, Kind::Add) if access.is_common_guard && evidence != Evidence::DoesNotFit => true,
             // An element that is there already gives the line no new choice.
             (Kind::Has | Kind::Scan, Kind::Add) => {
                 additions.iter().all(|added| targets.iter().all(|set| has(set, added.element)))
@@ -218,7 +227,9 @@ impl<'a> Reduction<'a> {
         let is_conflict = |kind, depth| {
             !(always_commutes(access, kind, depth) || depth == access.depth && commutes_here(kind))
         };
-        self.possible.find(access, is_conflict).iter().any(|other| head.may_follow(other))
+        let mut conflicts = self.possible.find(access, is_conflict);
+        conflicts.retain(|other| head.may_follow(other));
+        conflicts
     }
 
     /// Returns whether a line fixes the order of a queue, which a search should put off.
@@ -254,8 +265,17 @@ impl<'a> Reduction<'a> {
     }
 }
 
-fn elements(changes: &[(usize, Value)], query: usize) -> impl Iterator<Item = &Value> {
-    changes.iter().filter(move |(known, _)| *known == query).flat_map(|(_, set)| set.items())
+/// Returns the elements that an evaluation has recorded for a usage. It has also tried steps that do not fit the
+/// line, so those that contradict the line are left out.
+fn elements<'a>(
+    changes: &'a [(usize, Value)],
+    query: usize,
+    usage: &Usage,
+    line: &LogLine,
+) -> impl Iterator<Item = &'a Value> + use<'a> {
+    let expected = Access::new(usage, line, None);
+    let recorded = changes.iter().filter(move |(known, _)| *known == query).flat_map(|(_, set)| set.items());
+    recorded.filter(move |element| expected.may_be_about(element))
 }
 
 /// Returns whether an access can be moved in front of an overlapping one in any state.

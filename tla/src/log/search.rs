@@ -6,7 +6,7 @@
 //! than one ordered log.
 use std::{
     cmp::Reverse,
-    collections::{BTreeSet, HashSet},
+    collections::{BTreeMap, BTreeSet, HashSet},
     rc::Rc,
 };
 
@@ -126,6 +126,10 @@ struct Frame {
     pending: Vec<State>,
     /// Whether the current line is the only one that needs trying.
     is_settled: bool,
+    /// The latest log whose line has fitted, and has led nowhere.
+    exhausted: Option<usize>,
+    /// For each log whose line has led nowhere, the logs that might change that by going before it.
+    rivals: BTreeMap<usize, BTreeSet<usize>>,
     detour: Option<Box<Detour>>,
     /// The memory of the states that this frame keeps besides its own.
     bytes: usize,
@@ -237,11 +241,14 @@ impl<'s, 'm> Search<'s, 'm> {
         }
 
         let state = self.current_state()?;
-        if let Some(log) = self.top().log.take()
+        if let Some(log) = self.top().log.take() {
+            self.top().exhausted = Some(log);
+        }
+        if let Some(log) = self.top().exhausted
             && self.top().detour.is_none()
             && self.strategy.pruning == Pruning::OnBacktracking
         {
-            self.top().is_settled = self.may_go_first(log, &state, Evidence::Exhausted)?;
+            self.settle_or_choose_rival(log, &state)?;
         }
 
         if self.top().is_settled {
@@ -279,6 +286,8 @@ impl<'s, 'm> Search<'s, 'm> {
             log: None,
             pending: Vec::new(),
             is_settled: false,
+            exhausted: None,
+            rivals: BTreeMap::new(),
             detour: None,
             bytes: 0,
         });
@@ -325,7 +334,7 @@ impl<'s, 'm> Search<'s, 'm> {
         let state = self.current_state()?;
         let mut logs = self.top().untried.clone();
         for &log in logs.iter().rev() {
-            if self.may_go_first(log, &state, Evidence::Fits)? {
+            if self.rivals(log, &state, Evidence::Fits)?.is_empty() {
                 self.top().is_settled = true;
                 return self.try_line(log, state);
             }
@@ -339,7 +348,44 @@ impl<'s, 'm> Search<'s, 'm> {
         Ok(())
     }
 
-    fn may_go_first(&mut self, log: usize, state: &State, if_it_fits: Evidence) -> Result<bool, LogError> {
+    /// Follows the rivals of a line that has led nowhere. The first one that is untried comes next. If all of
+    /// them have failed too, no other log can help, and the last frame is settled.
+    fn settle_or_choose_rival(&mut self, exhausted: usize, state: &State) -> Result<(), LogError> {
+        let ready = self.run.ready(&self.positions);
+        let mut stubborn = vec![exhausted];
+        let mut followed = 0;
+
+        while let Some(&log) = stubborn.get(followed) {
+            // Any log may have to move before an unlogged step, or before a line that the clocks hold back.
+            if !ready.contains(&log) {
+                return Ok(());
+            }
+            if let Some(index) = self.top().untried.iter().position(|other| *other == log) {
+                self.top().untried[index..].rotate_left(1);
+                return Ok(());
+            }
+
+            if !self.top().rivals.contains_key(&log) {
+                let rivals = self.rivals(log, state, Evidence::Exhausted)?;
+                self.top().rivals.insert(log, rivals);
+            }
+            for rival in &self.top().rivals[&log] {
+                if !stubborn.contains(rival) {
+                    stubborn.push(*rival);
+                }
+            }
+            followed += 1;
+        }
+        self.top().is_settled = true;
+        Ok(())
+    }
+
+    fn rivals(
+        &mut self,
+        log: usize,
+        state: &State,
+        if_it_fits: Evidence,
+    ) -> Result<BTreeSet<usize>, LogError> {
         let successors = self.stepper.successors(self.line(log), Some(state))?;
         let evidence = if successors.is_empty() { Evidence::DoesNotFit } else { if_it_fits };
         let changes = self.stepper.queries.changes.take();
@@ -348,7 +394,7 @@ impl<'s, 'm> Search<'s, 'm> {
         if evidence == Evidence::Exhausted {
             self.reduction().observe(log, positions[log], &changes);
         }
-        Ok(self.reduction().may_go_first(
+        Ok(self.reduction().rivals(
             Head { log, positions: &positions, state },
             &successors,
             &changes,

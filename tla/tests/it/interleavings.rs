@@ -193,6 +193,50 @@ fn a_rejection_shows_how_far_each_log_got() {
 }
 
 #[test]
+fn a_log_that_only_waits_for_a_wrong_line_is_not_blamed() {
+    let definitions = r"Init == x = [n \in 0..2 |-> 0] /\ y = {}
+        Grant(n, k) == k > x[n] /\ x' = [x EXCEPT ![n] = k] /\ y' = y \cup {<<n, k>>}
+        Pass(n, from, k) == k > 0 /\ n # from /\ <<from, k>> \in y /\ y' = y \cup {<<n, k>>} /\ UNCHANGED x
+        Next == \E n, from \in 0..2, k \in 1..3 : Grant(n, k) \/ Pass(n, from, k)";
+    let spec = spec(definitions, "");
+
+    // The second log waits for the first, which waits for the last line of the third.
+    let chain = ["Pass[0,2,1]", "Pass[1,0,1]", "Grant[2,3]; Grant[2,2]; Grant[2,1]"];
+    spec.assert_logs(&chain, "rejected 2: Grant(2, 2) is not enabled | false in Grant");
+
+    let two_faults = ["Grant[0,2]; Grant[0,1]", "Pass[1,0,1]", "Grant[2,2]; Grant[2,1]"];
+    spec.assert_logs(
+        &two_faults,
+        "rejected 2: Grant(0, 1) is not enabled; the fault may also be at line 2 of log2 |",
+    );
+    spec.assert_logs(
+        &["Pass[0,1,1]", "Pass[1,0,1]"],
+        "rejected 1: Pass(0, 1, 1) … may also be at line 1 of log1",
+    );
+}
+
+/// No line names its message, but the logged variable shows which one it was.
+#[test]
+fn a_logged_variable_identifies_the_message_that_was_received() {
+    let definitions = r"Init == x = [n \in 0..3 |-> 0] /\ y = {}
+        Send(k) == y' = y \cup {[seq |-> k]} /\ UNCHANGED x
+        Take(n) == \E m \in y : m.seq > x[n] /\ x' = [x EXCEPT ![n] = m.seq] /\ UNCHANGED y
+        Next == (\E k \in 1..40 : Send(k)) \/ \E n \in 0..3 : Take(n)";
+    let takes = |node| {
+        (1..=40)
+            .map(|seq| format!(r#"Take[{node}]@{{"x":{{"{node}":{seq}}}}}"#))
+            .collect::<Vec<_>>()
+            .join(";")
+    };
+    let mut logs = Vec::from([0, 1, 2, 3].map(takes));
+    logs.push((1..=40).map(|seq| format!("Send[{seq}]")).collect::<Vec<_>>().join(";"));
+    logs[3] += r#"; Take[3]@{"x":{"3":7}}"#;
+
+    let spec = spec(definitions, "").with(LogOptions::default().partial(true).max_states(10));
+    spec.assert_logs(&logs, "rejected 41 … log0 40/40 … log3 40/41");
+}
+
+#[test]
 fn independent_lines_do_not_multiply() {
     let log = |node: usize| {
         let round = |seq| format!(r#"Send[{node}]; Take[{node},{{"from":{},"seq":{seq}}}]"#, (node + 1) % 5);

@@ -37,6 +37,8 @@ pub(super) struct Facts<'a> {
     present: Vec<(Expr, Place<'a>)>,
     /// The known parts of the heads of sequences.
     heads: Vec<(Place<'a>, Term)>,
+    /// Within `ENABLED`, a primed variable is not the one that the line logs.
+    is_in_enabled: bool,
 }
 
 impl<'a> Facts<'a> {
@@ -47,6 +49,7 @@ impl<'a> Facts<'a> {
             aliases: BTreeMap::new(),
             present: Vec::new(),
             heads: Vec::new(),
+            is_in_enabled: false,
         }
     }
 
@@ -66,6 +69,10 @@ impl<'a> Facts<'a> {
             }
         }
         facts
+    }
+
+    pub(super) fn in_enabled(&self) -> Self {
+        Facts { is_in_enabled: true, ..self.clone() }
     }
 
     pub(super) fn with_alias(&self, name: &'a Name, place: &Place<'a>) -> Self {
@@ -92,6 +99,7 @@ impl<'a> Facts<'a> {
                 self.heads.truncate(heads_before);
             }
             Expr::Or(..) | Expr::If(..) | Expr::Case(_) => self.learn_from_all(subactions(formula)),
+            Expr::Eq(left, new) if let Expr::Prime(name) = &**left => self.learn_from_assignment(name, new),
             Expr::Eq(left, right) => {
                 self.equate(left, self.term(right));
                 self.equate(right, self.term(left));
@@ -106,6 +114,21 @@ impl<'a> Facts<'a> {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// A line that logs `term[n]` after `term' = [term EXCEPT ![n] = m.term]` also tells `m.term`.
+    fn learn_from_assignment(&mut self, name: &Name, new: &'a Expr) {
+        let (Some(Place { variable, .. }), false) = (self.variable(name), self.is_in_enabled) else { return };
+        let Expr::Except(_, updates) = unwrapped(new) else {
+            return self.equate(new, Term::of(Origin::Variable(variable, Vec::new())));
+        };
+
+        // An update may overwrite an earlier one, so only the last is certain to show in the line.
+        if let Some(update) = updates.last()
+            && let Some(keys) = update.path.iter().map(|key| self.term(key).as_key()).collect()
+        {
+            self.equate(&update.new, Term::of(Origin::Variable(variable, keys)));
         }
     }
 
