@@ -2,11 +2,11 @@
 //!
 //! The built-in engine is this crate's own parser (`translate`) and `search`. It ends as `Unfinished` at a
 //! limit, at a mistake in the spec, or at a construct that it does not support.
-use std::thread;
+use std::{thread, time::Instant};
 
 use crate::{
     Engine, Model, Module, NoVerdict, Options, Report, SpecDir, TlaError,
-    eval::Limits,
+    eval::{Limit, Limits},
     module::texts_from,
     search::{Unfinished, search},
     tlc,
@@ -24,11 +24,13 @@ pub(crate) fn check_in_spec_dir(
     model: &Model,
     options: &Options,
 ) -> Result<Report, Box<NoVerdict>> {
-    let run_tlc = || tlc::run(specs, model);
+    let checks_deadlock = options.checks_deadlock && specs.checks_deadlock(model);
+    let deadline = Instant::now().checked_add(options.timeout);
+    let run_tlc = || tlc::run(specs, model, tlc::Settings { checks_deadlock, deadline });
     if options.engine == Some(Engine::Tlc) {
         return Ok(run_tlc()?);
     }
-    check_with_built_in_engine(&specs.module(model), specs.checks_deadlock(model), options)
+    check_with_built_in_engine(&specs.module(model), checks_deadlock, options)
         .or_else(|why| fall_back_to_tlc(why, &specs.module(model), &model.cfg, options, run_tlc))
 }
 
@@ -38,7 +40,8 @@ pub(crate) fn check_module(
     checks_deadlock: bool,
     options: &Options,
 ) -> Result<Report, Box<NoVerdict>> {
-    let run_tlc = || tlc::check(module, checks_deadlock);
+    let deadline = Instant::now().checked_add(options.timeout);
+    let run_tlc = || tlc::check(module, tlc::Settings { checks_deadlock, deadline });
     if options.engine == Some(Engine::Tlc) {
         return Ok(run_tlc()?);
     }
@@ -60,7 +63,8 @@ fn check_with_built_in_engine(
         let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
         let suits_tlc = !model.spec.liveness.is_empty() && model.reductions().is_none();
         let states = if has_tlc && suits_tlc { STATES_BEFORE_TLC } else { usize::MAX };
-        let limits = Limits { states, threads, progress, ..Limits::of_memory(options.memory) };
+        let limits =
+            Limits { states, time: options.timeout, threads, progress, ..Limits::of_memory(options.memory) };
         let mut report = search(&model, checks_deadlock, limits)?;
         report.warnings.extend(warnings(&model));
         report.notes.extend(model.notes);
@@ -97,7 +101,8 @@ fn fall_back_to_tlc(
     let is_unsound_in_tlc = matches!(why, Unfinished::Limit(..))
         && translate(&module.tla, &module.cfg, Purpose::Model)
             .is_ok_and(|model| model.reductions().is_some() && !model.spec.liveness.is_empty());
-    if options.engine.is_some() || is_unsound_in_tlc || may_do_io(module) {
+    let is_out_of_time = matches!(why, Unfinished::Limit(Limit::Time, ..));
+    if options.engine.is_some() || is_out_of_time || is_unsound_in_tlc || may_do_io(module) {
         return Err(why.into_no_verdict(cfg, None));
     }
 

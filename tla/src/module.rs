@@ -32,6 +32,8 @@ pub struct Options {
     /// The built-in engine stops when it estimates that its states take more bytes than this. The default is
     /// 1 GiB.
     pub memory: usize,
+    pub(crate) timeout: Duration,
+    pub(crate) checks_deadlock: bool,
     pub(crate) threads: Option<NonZeroUsize>,
     pub(crate) progress: Option<(Duration, Progress)>,
 }
@@ -40,7 +42,14 @@ pub(crate) type Progress = fn(&str);
 
 impl Default for Options {
     fn default() -> Self {
-        Options { engine: None, memory: 1 << 30, threads: None, progress: None }
+        Options {
+            engine: None,
+            memory: 1 << 30,
+            timeout: Duration::MAX,
+            checks_deadlock: true,
+            threads: None,
+            progress: None,
+        }
     }
 }
 
@@ -55,6 +64,18 @@ impl Options {
     #[must_use]
     pub fn memory(self, bytes: usize) -> Self {
         Options { memory: bytes, ..self }
+    }
+
+    /// Limits the time of a check, by either engine. At the limit, there is no verdict.
+    #[must_use]
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Options { timeout, ..self }
+    }
+
+    /// Looks for no deadlock, whatever the cfg says, as with TLC's `-deadlock`.
+    #[must_use]
+    pub fn without_deadlock_check(self) -> Self {
+        Options { checks_deadlock: false, ..self }
     }
 
     /// Sets the number of threads of the built-in engine, which changes no result. The default, also for 0,
@@ -150,7 +171,8 @@ impl Module {
     /// # Errors
     /// This fails in the same cases as [`check`](Self::check).
     pub fn check_or_explain(&self, options: &Options) -> Result<Report, Box<NoVerdict>> {
-        let checks_deadlock = cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
+        let checks_deadlock =
+            options.checks_deadlock && cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
         self.run_and_complete_report(checks_deadlock, || {
             checker::check_module(self, checks_deadlock, options)
         })

@@ -12,6 +12,7 @@ use crate::{
     Module, Mutant, Options, Report, SpecDir, TlaError, Verdict, cfg,
     eval::{Limit, Limits},
     module::folder_of,
+    pluscal,
     search::{Unfinished, search},
     translate::{ParsedModules, SpecError, TranslatedModel, with_a_deep_stack},
 };
@@ -118,13 +119,14 @@ impl Mutation {
         let mut models = Vec::new();
         let memory = options.memory;
         for module in modules {
+            pluscal::warnings(&module.tla)?;
             let text = module.cfg_text()?;
             let name = module.cfg.display().to_string();
             let refuse = |why: String| TlaError::BadModule { path: module.cfg.clone(), why };
             if cfg::checked_properties(&text).next().is_none() {
                 return Err(refuse("it names no INVARIANT or PROPERTY that could catch a mutant".into()));
             }
-            let checks_deadlock = cfg::checks_deadlock(&text).unwrap_or(deadlocks);
+            let checks_deadlock = options.checks_deadlock && cfg::checks_deadlock(&text).unwrap_or(deadlocks);
             let progress = options.progress.map(|(after, on_progress)| (after, on_progress, name));
             let limits = Limits { progress, ..Limits::of_memory(memory) };
             let checked = with_a_deep_stack(&module.tla, || {

@@ -93,7 +93,8 @@ impl Reach {
             }
             let cfg_file = format!("{}.cfg", model.cfg);
             copy.write(&cfg_file, &cfg::without_properties(&specs.read(&cfg_file)?))?;
-            let (crate::Report { outcome, .. }, printed) = tlc::run_with_output(&copy, model)?;
+            let settings = tlc::Settings { checks_deadlock: copy.checks_deadlock(model), deadline: None };
+            let (crate::Report { outcome, .. }, printed) = tlc::run_with_output(&copy, model, settings)?;
             // The same number of states shows that the probes have left the spec as it was.
             model.compare(&outcome).map_err(|difference| TlaError::BadSpec {
                 engine: Engine::Tlc,

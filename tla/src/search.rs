@@ -16,6 +16,7 @@ use std::{
         atomic::{AtomicBool, Ordering::Relaxed},
     },
     thread,
+    time::Instant,
 };
 
 use crate::{
@@ -132,11 +133,13 @@ pub(crate) fn search(
     let Some(reductions) = model.reductions() else {
         return search_once(model, checks_deadlock, false, limits);
     };
+    let began = Instant::now();
     let reduced = search_once(model, checks_deadlock, true, limits.clone())?;
     if model.spec.liveness.is_empty() || reduced.outcome.verdict != Verdict::Holds {
         return Ok(reduced);
     }
 
+    let limits = Limits { time: limits.time.saturating_sub(began.elapsed()), ..limits };
     match search_once(model, checks_deadlock, false, limits) {
         Ok(mut whole) => {
             let states = whole.outcome.distinct;

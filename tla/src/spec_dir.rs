@@ -202,9 +202,10 @@ impl SpecDir {
     ) -> Result<Report, Box<crate::NoVerdict>> {
         // The closure runs the built-in engine. The module adds what does not depend on the engine, such as
         // warnings about PlusCal.
-        self.module(model).run_and_complete_report(self.checks_deadlock(model), || {
-            checker::check_in_spec_dir(self, model, options)
-        })
+        self.module(model)
+            .run_and_complete_report(options.checks_deadlock && self.checks_deadlock(model), || {
+                checker::check_in_spec_dir(self, model, options)
+            })
     }
 
     /// Returns the partial results after [`check`](Self::check) ended with this error.

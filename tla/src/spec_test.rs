@@ -196,6 +196,13 @@ impl SpecTest {
         })
     }
 
+    /// Sets the engine's options for [`simulate`](Self::simulate), which keeps to their time limit.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn options(self, options: Options) -> Self {
+        SpecTest { options, ..self }
+    }
+
     /// Loads the spec, and runs `work` on its state graph, on a thread whose stack is large enough for the
     /// recursive evaluator.
     fn with_graph<T: Send>(
@@ -203,6 +210,7 @@ impl SpecTest {
         work: impl FnOnce(Graph<'_>) -> Result<T, TestError> + Send,
     ) -> Result<T, TestError> {
         let module = Module::find(&self.tla, self.cfg.as_deref())?;
+        crate::pluscal::warnings(&module.tla)?;
         with_a_deep_stack(&module.tla, || {
             // The spec is translated as for a model check.
             let model = translate(&module.tla, &module.cfg, Purpose::Model)?;

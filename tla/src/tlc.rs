@@ -7,13 +7,16 @@
 use std::{
     env,
     ffi::OsString,
-    fs,
+    fs::{self, File},
+    io,
     path::{Path, PathBuf},
-    process::Command,
+    process::{Command, Output, Stdio},
+    thread,
+    time::{Duration, Instant},
 };
 
 use crate::{
-    Engine, Model, Module, Report, SpecDir, TlaError, Verdict, cfg, module::folder_of,
+    Engine, Model, Module, Report, SpecDir, TlaError, Verdict, cfg, eval::Limit, module::folder_of,
     spec_dir::temporary_folder,
 };
 
@@ -29,8 +32,19 @@ use calls::with_calls;
 /// The environment variable that says where the jar is.
 const JAR_VARIABLE: &str = "TLA2TOOLS_JAR";
 
-pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Report, TlaError> {
-    let (report, _) = run_with_output(specs, model)?;
+/// While TLC runs against a deadline, this is the time between two looks at the clock.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The settings of a run that are not in the cfg.
+#[derive(Clone, Copy)]
+pub(crate) struct Settings {
+    pub(crate) checks_deadlock: bool,
+    /// TLC is killed at this time.
+    pub(crate) deadline: Option<Instant>,
+}
+
+pub(crate) fn run(specs: &SpecDir, model: &Model, settings: Settings) -> Result<Report, TlaError> {
+    let (report, _) = run_with_output(specs, model, settings)?;
     Ok(with_calls(
         &specs.module(model),
         Report { repeats_from: report.repeats_from, ..Report::new(Engine::Tlc, report.outcome) },
@@ -41,9 +55,12 @@ pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Report, TlaError> {
 ///
 /// TLC is retried once if it rejects the spec, because it has failed spuriously to read a module, without
 /// naming a location in it. A real mistake fails the second time, too.
-pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Report, String), TlaError> {
-    let attempt =
-        || run_once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
+pub(crate) fn run_with_output(
+    specs: &SpecDir,
+    model: &Model,
+    settings: Settings,
+) -> Result<(Report, String), TlaError> {
+    let attempt = || run_once(&specs.module(model), settings, model.name().starts_with("large"));
     let to_error = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
     let (mut report, printed) = match attempt()? {
         Ok(found) => found,
@@ -64,7 +81,7 @@ pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Report,
 }
 
 /// Checks a module of the user's.
-pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, TlaError> {
+pub(crate) fn check(module: &Module, settings: Settings) -> Result<Report, TlaError> {
     let to_error = |why: String| {
         let is_missing = why.contains("Cannot find source file");
         let remedy = if is_missing {
@@ -76,7 +93,7 @@ pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, Tl
     };
     // The size of a user's model is unknown, so it gets the JVM options for a large one.
     let is_large = true;
-    let (report, _printed) = run_once(module, checks_deadlock, is_large)?.map_err(to_error)?;
+    let (report, _printed) = run_once(module, settings, is_large)?.map_err(to_error)?;
     Ok(with_calls(module, report))
 }
 
@@ -91,7 +108,7 @@ pub(crate) fn is_installed() -> bool {
 /// means that TLC could not run.
 fn run_once(
     module: &Module,
-    checks_deadlock: bool,
+    Settings { checks_deadlock, deadline }: Settings,
     is_large: bool,
 ) -> Result<Result<(Report, String), String>, TlaError> {
     let class_path = class_path()?;
@@ -102,7 +119,8 @@ fn run_once(
     let cfg_copy = scratch.join(module.cfg.file_name().unwrap_or_default()).with_extension("cfg");
     fs::write(&cfg_copy, cfg::without_deadlock_setting(&cfg))
         .map_err(|source| TlaError::Files { path: scratch.to_owned(), source })?;
-    let output = Command::new("java")
+    let mut command = Command::new("java");
+    command
         .args(jvm_options(is_large))
         // TLC unpacks the standard modules into its temporary folder, and deletes them at its end. In a
         // shared folder, another TLC may still be reading them.
@@ -119,11 +137,21 @@ fn run_once(
         .arg("-config")
         .arg(&cfg_copy)
         .args(module.tla.file_name())
-        .current_dir(folder)
-        .output();
-    let output = output.map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
+        .current_dir(folder);
+    let (output, is_finished) = output_until(command, deadline, scratch)
+        .map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
+
     let text = String::from_utf8_lossy(&output.stdout)
         .replace(&*cfg_copy.to_string_lossy(), &module.cfg.to_string_lossy());
+    if !is_finished {
+        return Err(TlaError::LimitReached {
+            engine: Engine::Tlc,
+            cfg: module.cfg.display().to_string(),
+            limit: Limit::Time.name(),
+            distinct: reported_states(&text).unwrap_or(0),
+        });
+    }
+
     // TLC describes a violated property, but the report needs its name in the cfg.
     match read(&text, &|reported| property::name_of(reported, &cfg, folder)) {
         Ok(report) => Ok(Ok((report, text))),
@@ -134,6 +162,36 @@ fn run_once(
         }
         Err(why) => Ok(Err(why)),
     }
+}
+
+/// Runs a command, and kills it at the deadline. Returns its output, and whether it has ended by itself.
+fn output_until(
+    mut command: Command,
+    deadline: Option<Instant>,
+    scratch: &Path,
+) -> io::Result<(Output, bool)> {
+    let Some(deadline) = deadline else { return Ok((command.output()?, true)) };
+
+    // A full pipe would block the command, so the output goes to files.
+    let [stdout, stderr] = ["stdout", "stderr"].map(|name| scratch.join(name));
+    let mut child =
+        command.stdin(Stdio::null()).stdout(File::create(&stdout)?).stderr(File::create(&stderr)?).spawn()?;
+    while child.try_wait()?.is_none() && Instant::now() < deadline {
+        thread::sleep(POLL_INTERVAL);
+    }
+
+    let is_finished = child.try_wait()?.is_some();
+    if !is_finished {
+        child.kill()?;
+    }
+    Ok((Output { status: child.wait()?, stdout: fs::read(stdout)?, stderr: fs::read(stderr)? }, is_finished))
+}
+
+/// Returns the number of distinct states in TLC's latest progress line, which it prints once a minute.
+fn reported_states(output: &str) -> Option<u64> {
+    let line = output.lines().rfind(|line| line.starts_with("Progress("))?;
+    let number = line.split_once("states generated")?.1.split_once(", ")?.1.split(' ').next()?;
+    number.replace(|letter: char| !letter.is_ascii_digit(), "").parse().ok()
 }
 
 /// Returns the jar of TLC, and then `CLASSPATH`, which may have the community modules.

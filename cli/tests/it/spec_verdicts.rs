@@ -84,6 +84,55 @@ fn a_model_without_an_end_stops_at_the_memory_limit() {
 }
 
 #[test]
+fn a_model_without_an_end_stops_at_the_time_limit() {
+    let dir = model("spec-timeout", &[("M", QUEUE)], "INIT Init NEXT Next");
+    has(&stderr(&exits(&dir, "spec M.tla --timeout 50ms", 3)), "stopped at a limit (time)");
+    has(&prints(&dir, "spec M.tla --simulate --max-steps 1000000000 --timeout 50ms", 3), "inconclusive");
+}
+
+#[test]
+fn the_deadlock_flag_of_tlc_turns_the_check_off() {
+    let body = "VARIABLE x\nInit == x = 0\nNext == x = 0 /\\ x' = 1\nInv == x = x";
+    let dir =
+        model("spec-no-deadlock", &[("M", body)], "INIT Init NEXT Next INVARIANT Inv CHECK_DEADLOCK TRUE");
+    exits(&dir, "spec M.tla", 1);
+    for flag in ["-deadlock", "--no-deadlock"] {
+        has(&prints(&dir, &format!("spec {flag} M.tla"), 0), "deadlocks were not checked");
+    }
+    exits(&dir, "spec M.tla -deadlock --simulate --max-steps 10", 3);
+}
+
+#[test]
+fn an_option_without_an_effect_is_named() {
+    let dir = model("spec-unused", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known");
+    for option in ["--up-to ci", "--only Next", "--action Next", "--seed 1", "--depth 5", "--max-steps 5"] {
+        let output = exits(&dir, &format!("spec M.tla --engine tla-checker {option}"), 0);
+        has(&stderr(&output), &format!("warning: {} has no effect here", option.split(' ').next().unwrap()));
+    }
+    assert_eq!(stderr(&exits(&dir, "spec M.tla --timeout 1m --memory 1GB --jobs 2", 0)), "");
+}
+
+#[test]
+fn an_edited_folder_shows_its_violation_before_the_changed_counts() {
+    let dir = model("spec-leads", &[("M", COUNTER)], "");
+    fs::create_dir(dir.join("own")).expect("a folder can be made");
+    fs::copy(dir.join("M.tla"), dir.join("own/M.tla")).expect("it can be copied");
+    let mut expected = String::new();
+    for (name, invariant) in [("counted", "Known"), ("broken", "Inv"), ("also_broken", "Inv")] {
+        write_file(&dir, format!("own/M.{name}.cfg"), format!("INIT Init NEXT Next INVARIANT {invariant}"));
+        expected += &format!("[[model]]\ncfg = 'own/M.{name}'\ndistinct = 3\n");
+    }
+    write_file(&dir, "own/expected.toml", expected);
+
+    let text = prints(&dir, "spec own --specs .", 1);
+    let models: Vec<_> =
+        text.lines().filter_map(|line| line.strip_prefix("own/M.")?.split(' ').next()).collect();
+    assert_eq!(models, ["broken", "counted", "also_broken"]);
+    has(text.lines().next().unwrap(), "Inv is violated");
+    assert_eq!(text.matches("initial state").count(), 1, "{text}");
+}
+
+#[test]
 fn safety_holds_if_only_liveness_reaches_the_memory_limit() {
     let body = COUNTER.replace("% 4", "% 2000")
         + "\nTyped == x \\in Nat\nLive == \\A k \\in 1..999 : <>(x = k)\nSeen == <<x>>";

@@ -123,6 +123,7 @@ fn println_error(payload: &(dyn Any + Send)) -> Option<&str> {
 }
 
 fn execute(arguments: Vec<OsString>, version: &'static str) -> Exit {
+    let arguments = spec::translate_options(arguments);
     let words: Vec<String> =
         arguments.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     if let Some(what) = suggestions::instead(&words) {

@@ -1,5 +1,5 @@
 //! `synod spec`: model-checks TLA+ specs.
-use std::{path::PathBuf, time::Duration};
+use std::{ffi::OsString, path::PathBuf, time::Duration};
 
 use clap::Args;
 #[cfg(not(feature = "spec"))]
@@ -18,6 +18,8 @@ mod check;
 #[cfg(feature = "spec")]
 mod film;
 #[cfg(feature = "spec")]
+mod listing;
+#[cfg(feature = "spec")]
 mod module;
 #[cfg(feature = "spec")]
 mod mutate;
@@ -25,6 +27,8 @@ mod mutate;
 mod simulate;
 #[cfg(feature = "spec")]
 mod traces;
+#[cfg(feature = "spec")]
+mod unused;
 #[cfg(feature = "spec")]
 mod value;
 #[cfg(feature = "spec")]
@@ -76,13 +80,23 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "B", value_parser = crate::args::bytes)]
     pub memory: Option<usize>,
 
+    /// Time limit for one model, or with --mutate for one mutant; after it there is no verdict [default: none,
+    /// but 30s for a mutant]
+    #[arg(long, value_name = "D", value_parser = crate::args::time_limit)]
+    pub timeout: Option<Duration>,
+
+    /// Do not look for deadlocks, whatever the cfg says. TLC's -deadlock means the same
+    #[arg(long)]
+    pub no_deadlock: bool,
+
     /// Number of threads of the built-in engine [default: one per core]
     #[arg(long, alias = "workers", value_name = "N", value_parser = integer_in::<u16>(1..=1024), allow_negative_numbers = true)]
     pub jobs: Option<u16>,
 
     /// The slowest class of models to check: test (about a second each), ci (a minute or two), asked (longer)
-    #[arg(long, value_name = "HOW", default_value = "test", value_parser = ["test", "ci", "asked"])]
-    pub up_to: String,
+    /// [default: test]
+    #[arg(long, value_name = "HOW", value_parser = ["test", "ci", "asked"])]
+    pub up_to: Option<String>,
 
     /// Read the specs from this directory, so that edits need no rebuild [default: tla/ at the root of a
     /// checkout, otherwise the built-in specs]
@@ -106,10 +120,6 @@ pub(crate) struct SpecArgs {
     #[arg(long, conflicts_with_all = ["engine", "counterexample", "html", "svg"])]
     pub mutate: bool,
 
-    /// With --mutate: time limit for each mutant, with all its models
-    #[arg(long, value_name = "D", default_value = "30s", requires = "mutate", value_parser = crate::args::time_limit)]
-    pub timeout: Duration,
-
     /// With --mutate: try only the mutants whose `FILE: NAME` contains this text, such as `Put:`. May be
     /// repeated
     #[arg(long, value_name = "TEXT", requires = "mutate")]
@@ -122,21 +132,21 @@ pub(crate) struct SpecArgs {
 
     /// Check the safety properties along random walks, and not in all states. Exit code 3: they found no
     /// violation
-    #[arg(long, group = "walks", conflicts_with_all = ["mutate", "engine", "specs", "action", "timeout", "only"])]
+    #[arg(long, group = "walks", conflicts_with_all = ["mutate", "engine", "specs", "action", "only"])]
     pub simulate: bool,
 
     /// With --traces or --simulate: limit on the steps of all paths together. A model that needs more is
-    /// sampled
-    #[arg(long, value_name = "N", default_value = "200000", requires = "walks", value_parser = integer_in::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
-    pub max_steps: usize,
+    /// sampled [default: 200000]
+    #[arg(long, value_name = "N", requires = "walks", value_parser = integer_in::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
+    pub max_steps: Option<usize>,
 
-    /// With --traces or --simulate: length of the random walks through a sampled model
-    #[arg(long, value_name = "N", default_value = "100", requires = "walks", value_parser = integer_in::<usize>(1..=1_000_000), allow_negative_numbers = true)]
-    pub depth: usize,
+    /// With --traces or --simulate: length of the random walks through a sampled model [default: 100]
+    #[arg(long, value_name = "N", requires = "walks", value_parser = integer_in::<usize>(1..=1_000_000), allow_negative_numbers = true)]
+    pub depth: Option<usize>,
 
-    /// With --traces or --simulate: seed for the order of the transitions, and for the random walks
-    #[arg(long, value_name = "N", default_value = "0", requires = "walks", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
-    pub seed: u64,
+    /// With --traces or --simulate: seed for the order of the transitions, and for the random walks [default: 0]
+    #[arg(long, value_name = "N", requires = "walks", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
+    pub seed: Option<u64>,
 
     /// With --traces: name the steps of the traces after this definition, and not after one that wraps it.
     /// May be repeated
@@ -148,11 +158,23 @@ pub(crate) struct SpecArgs {
     pub json: bool,
 }
 
+/// Gives TLC's `-deadlock` its name here, since a flag with one dash has only one letter.
+pub(crate) fn translate_options(mut arguments: Vec<OsString>) -> Vec<OsString> {
+    if arguments.get(1).is_some_and(|verb| verb == "spec") {
+        for word in arguments.iter_mut().filter(|word| *word == "-deadlock") {
+            *word = "--no-deadlock".into();
+        }
+    }
+    arguments
+}
+
 /// Checks the specs, and prints the result.
 #[cfg(feature = "spec")]
 pub(crate) fn spec(args: &SpecArgs) -> Result<Exit, Failure> {
     let file = args.algorithm.as_deref().map(std::path::Path::new);
     let file = file.filter(|file| file.extension().is_some_and(|end| end == "tla"));
+    unused::warn(args, file.is_some());
+
     if let Some(folder) = &args.traces {
         return traces::write(args, file, folder);
     }

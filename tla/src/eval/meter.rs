@@ -2,7 +2,7 @@
 //! work in a `Meter`.
 //!
 //! Work is a count of evaluation steps, which on one thread is the same in each run. The clock decides only
-//! when a line is due, and when the time limit, which only mutation testing sets, is reached.
+//! when a line is due, and when the time limit is reached.
 use std::{
     sync::{
         Arc, Mutex, PoisonError,

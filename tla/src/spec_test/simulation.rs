@@ -57,7 +57,7 @@ impl SpecTest {
     pub fn simulate(&self) -> Result<Simulation, Box<NoVerdict>> {
         let module = Module::find(&self.tla, self.cfg.as_deref())?;
         let cfg = module.cfg_text()?;
-        let checks_deadlock = cfg::checks_deadlock(&cfg).unwrap_or(true);
+        let checks_deadlock = self.options.checks_deadlock && cfg::checks_deadlock(&cfg).unwrap_or(true);
         let pluscal_warnings = pluscal::warnings(&module.tla)?;
 
         with_a_deep_stack(&module.tla, || {
@@ -114,7 +114,7 @@ impl SpecTest {
         let mut quiet = self.clone();
         quiet.options.progress = None;
 
-        while simulation.steps < self.max_steps {
+        while simulation.steps < self.max_steps && progress.0.elapsed() < self.options.timeout {
             let store = Store::new();
             let mut graph = Graph::new(model, &store, module, &quiet).map_err(spec_error)?;
             graph.evaluator.machine.walk_seed = Some(self.walk_seed(simulation.walks + 1));
@@ -170,8 +170,8 @@ impl Walk<'_, '_> {
         while self.coverage.steps < self.test.max_steps && self.graph.used_bytes() - initial_bytes <= room {
             self.run_path(|walk| walk.walk_randomly(&initial_edges))?;
             self.report_progress(*began, due);
-            // The graph would repeat this walk's random elements.
-            if self.graph.model.draws_at.is_some() {
+            // The graph would repeat the random elements of a walk, so a model with those needs a new one.
+            if self.graph.model.draws_at.is_some() || began.elapsed() >= self.test.options.timeout {
                 break;
             }
         }

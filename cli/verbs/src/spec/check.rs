@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::{eprint, eprintln, print, println};
+use anstream::{eprint, eprintln, println};
 use anyhow::anyhow;
 use serde_json::json;
 use synod_lab_core::commands::shell_quote;
@@ -19,13 +19,17 @@ use super::{
     SpecArgs,
     actions::{self, Label},
     film::TimelineWriter,
+    listing::Listing,
     mutate, verdicts,
 };
 use synod_lab_core::sweep::hunt::run_in_parallel;
 
 use crate::{algorithms, exit::Exit, failure::Failure};
 
-pub(super) const PROGRESS_AFTER: Duration = Duration::from_secs(5);
+const PROGRESS_AFTER: Duration = Duration::from_secs(5);
+
+/// The name of the model that a main spec's default cfg repeats. It catches the usual mistakes.
+const LECTURE_MODEL: &str = "small_lecture";
 
 pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
     let specs = match open_specs(args) {
@@ -38,14 +42,19 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
         Err(error) => return Ok(complain(&error)),
     };
     let engine = engine(args).unwrap_or(Engine::TlaChecker);
-    let models = choose(&specs, args, engine).map_err(|why| Failure::usage(anyhow!(why)))?;
+    let mut models = choose(&specs, args, engine).map_err(|why| Failure::usage(anyhow!(why)))?;
     if args.mutate {
         return Ok(mutate::of_spec_dir(args, &specs, &models));
     }
+    let is_edited = !args.json && models.iter().any(|model| !specs.is_built_in(&model.cfg));
+    if is_edited {
+        models.sort_by_key(|model| model.name() != LECTURE_MODEL);
+    }
+
     let mut timeline = TimelineWriter::new(args)?;
     let mut worst = Exit::Holds;
     let mut documents = Vec::new();
-    let width = models.iter().map(|model| model.cfg.len()).max().unwrap_or_default();
+    let mut listing = Listing::new(args, &specs, &models, is_edited);
     // The models share the threads of `--jobs`. Without it, a large model uses the cores that the small ones
     // leave.
     let options = options(args).threads(args.jobs.map_or(0, |it| (usize::from(it) / models.len()).max(1)));
@@ -54,7 +63,8 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
         let began = Instant::now();
         (Checked::of(&specs, model, &options), began.elapsed())
     };
-    let mut print_result = |(checked, took): (Checked<'_>, Duration)| {
+    let mut on_result = |_, (checked, took)| {
+        let checked: Checked<'_> = checked;
         worst = worst.max(checked.exit());
         if let Ok(report) = &checked.report {
             timeline.consider(checked.model, report, checked.exit() != Exit::Holds);
@@ -63,40 +73,15 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
             documents.push(checked.json());
             return ControlFlow::Continue(());
         }
-        match &checked.report {
-            Ok(report @ Report { outcome, .. }) => {
-                verdicts::print_remarks(report);
-                println!(
-                    "{:width$}  {}  ({:.1} s)",
-                    checked.model.cfg,
-                    checked.line(outcome),
-                    took.as_secs_f32()
-                );
-                if let Verdict::Violated(violation) = &outcome.verdict
-                    && (args.counterexample || checked.exit() != Exit::Holds)
-                {
-                    let labels = actions::of_algorithm(&specs, checked.model, report);
-                    let labels: Vec<_> = labels.into_iter().map(Label::abridged).collect();
-                    print!("{}", format_counterexample(&violation.story, &labels, report.repeats_from));
-                }
-                // A list of all of Synod's models stays at one line for each.
-                if !args.cfg.is_empty() || !specs.is_built_in(&checked.model.cfg) {
-                    verdicts::print_with_actions(report);
-                }
-            }
-            Err(error) => {
-                explain(error, &checked.known);
-                // If this machine lacks something for one model, it lacks it for the next one, too.
-                if checked.exit() == Exit::Environment {
-                    return ControlFlow::Break(());
-                }
-            }
-        }
-        ControlFlow::Continue(())
+
+        // If this machine lacks something for one model, it lacks it for the next one, too.
+        let is_hopeless = checked.exit() == Exit::Environment;
+        listing.add(checked, took);
+        if is_hopeless { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
-    run_in_parallel(0..models.len() as u64, jobs(args), &AtomicBool::new(false), &run, &mut |_, checked| {
-        print_result(checked)
-    });
+    run_in_parallel(0..models.len() as u64, jobs(args), &AtomicBool::new(false), &run, &mut on_result);
+    listing.finish();
+
     if args.json {
         println!("{:#}", json!({ "engine": engine.name(), "exit": worst as u8, "models": documents }));
     } else if models.iter().any(|model| !specs.checks_deadlock(model)) {
@@ -114,18 +99,20 @@ fn engine(args: &SpecArgs) -> Option<Engine> {
 
 /// Returns the checker's options. The default memory limit is 1 GiB, or less on a small machine.
 pub(super) fn options(args: &SpecArgs) -> Options {
-    Options::default()
+    let options = Options::default()
         .engine(engine(args))
+        .timeout(args.timeout.unwrap_or(Duration::MAX))
         .memory(args.memory.unwrap_or_else(|| synod_lab_core::memory::default_limit(1)))
         .threads(jobs(args))
-        .progress(PROGRESS_AFTER, print_progress)
+        .progress(PROGRESS_AFTER, print_progress);
+    if args.no_deadlock { options.without_deadlock_check() } else { options }
 }
 
 pub(super) fn jobs(args: &SpecArgs) -> usize {
     args.jobs.map_or_else(|| thread::available_parallelism().map_or(1, usize::from), usize::from)
 }
 
-pub(super) fn print_progress(line: &str) {
+fn print_progress(line: &str) {
     eprintln!("progress: {line}");
 }
 
@@ -141,9 +128,9 @@ fn open_specs(args: &SpecArgs) -> Result<SpecDir, TlaError> {
 /// Returns the models that the arguments select.
 fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec<&'a Model>, String> {
     let models = specs.models();
-    let up_to = match &*args.up_to {
-        "ci" => When::Ci,
-        "asked" => When::Asked,
+    let up_to = match args.up_to.as_deref() {
+        Some("ci") => When::Ci,
+        Some("asked") => When::Asked,
         _ => When::Test,
     };
     let mut algorithms: Vec<_> = models.iter().map(Model::algorithm).collect();
@@ -206,7 +193,7 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
             let other = model.engines.first().unwrap_or(&engine);
             return Err(format!(
                 "{engine} has no model to check within --up-to {}; for {cfg}, pass --engine {other} --cfg {}",
-                args.up_to,
+                args.up_to.as_deref().unwrap_or("test"),
                 model.name()
             ));
         }
@@ -214,6 +201,9 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
         names.sort_unstable();
         names.dedup();
         return Err(format!("no model of that name; there are: {}", names.join(", ")));
+    }
+    for name in args.cfg.iter().filter(|name| selected.iter().all(|model| model.name() != *name)) {
+        eprintln!("warning: --cfg {name} has no effect here: {engine} has no such model to check");
     }
     let larger = of_algorithm.iter().filter(|model| model.when > up_to).count();
     if args.cfg.is_empty() && !args.json && larger > 0 {
@@ -241,11 +231,11 @@ fn module_of(algorithm: &str) -> Option<(&'static str, &'static str)> {
     algorithms::find(algorithm)?.spec?.name.split_once('/')
 }
 
-struct Checked<'a> {
-    model: &'a Model,
-    report: Result<Report, TlaError>,
+pub(super) struct Checked<'a> {
+    pub(super) model: &'a Model,
+    pub(super) report: Result<Report, TlaError>,
     /// The verdicts, warnings and notes of a check that ended without a report.
-    known: Partial,
+    pub(super) known: Partial,
 }
 
 impl<'a> Checked<'a> {
@@ -263,7 +253,7 @@ impl<'a> Checked<'a> {
         Checked { model, report: Err(error), known }
     }
 
-    fn line(&self, outcome: &Outcome) -> String {
+    pub(super) fn line(&self, outcome: &Outcome) -> String {
         match (self.model.compare(outcome), &self.model.breaks) {
             (Ok(()), None) => format!("holds: {outcome}"),
             (Ok(()), Some(property)) => format!("violates {property}, as expected: {outcome}"),
@@ -271,7 +261,7 @@ impl<'a> Checked<'a> {
         }
     }
 
-    fn exit(&self) -> Exit {
+    pub(super) fn exit(&self) -> Exit {
         match &self.report {
             Ok(report) if self.model.compare(&report.outcome).is_ok() => Exit::Holds,
             Ok(_) => Exit::Violated,
@@ -340,6 +330,11 @@ pub(crate) fn complain(error: &TlaError) -> Exit {
             eprintln!("{remedy}. If a variable can grow without end, bound it with a CONSTRAINT");
         }
         TlaError::LimitReached { limit: "memory for liveness", .. } => eprintln!("{remedy}"),
+        TlaError::LimitReached { limit: "time", .. } => {
+            eprintln!(
+                "  try a longer --timeout, or smaller constants; --simulate looks deeper in the same time"
+            );
+        }
         _ => {}
     }
     exit(error)

@@ -24,6 +24,7 @@ use super::{
 use crate::exit::Exit;
 
 const COLUMNS: [&str; 6] = ["tried", "caught", "harmless", "survived", "error", "limit"];
+const TIME_FOR_A_MUTANT: Duration = Duration::from_secs(30);
 const BETWEEN_PROGRESS: Duration = Duration::from_secs(10);
 
 pub(super) fn of_module(args: &SpecArgs, file: &Path) -> Exit {
@@ -57,7 +58,8 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
         // Each mutant that is not caught removes its entry. The entries that remain are stale.
         let mut unused = mutation.harmless.clone();
         unused.retain(|(file, name), _| is_wanted(file, name));
-        let check = |index: u64| mutation.check(mutants[index as usize], args.timeout);
+        let check =
+            |index: u64| mutation.check(mutants[index as usize], args.timeout.unwrap_or(TIME_FOR_A_MUTANT));
         run_in_parallel(
             0..mutants.len() as u64,
             jobs,

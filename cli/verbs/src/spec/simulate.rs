@@ -8,12 +8,15 @@ use synod_tla::{Module, Partial, Simulation, SpecTest};
 
 use super::{
     SpecArgs,
-    check::{PROGRESS_AFTER, options, print_progress},
+    check::options,
     film::TimelineWriter,
     module::{document, print, without_verdict},
     verdicts,
 };
 use crate::{exit::Exit, failure::Failure};
+
+const MAX_STEPS: usize = 200_000;
+const DEPTH: usize = 100;
 
 pub(super) fn run(args: &SpecArgs, file: Option<&Path>) -> Result<Exit, Failure> {
     let (Some(file), 0..=1) = (file, args.cfg.len()) else {
@@ -28,12 +31,10 @@ pub(super) fn run(args: &SpecArgs, file: Option<&Path>) -> Result<Exit, Failure>
     };
 
     let began = Instant::now();
-    let test = SpecTest::new(file).cfg(&cfg).seed(args.seed).max_steps(args.max_steps).depth(args.depth);
-    let simulation =
-        match test.memory(options(args).memory).progress(PROGRESS_AFTER, print_progress).simulate() {
-            Ok(simulation) => simulation,
-            Err(no_verdict) => return Ok(without_verdict(args, &no_verdict.error, &no_verdict.known)),
-        };
+    let simulation = match walks(args, file).cfg(&cfg).simulate() {
+        Ok(simulation) => simulation,
+        Err(no_verdict) => return Ok(without_verdict(args, &no_verdict.error, &no_verdict.known)),
+    };
 
     if args.json {
         print_json(args, &cfg, &simulation);
@@ -46,22 +47,25 @@ pub(super) fn run(args: &SpecArgs, file: Option<&Path>) -> Result<Exit, Failure>
     }
 }
 
+/// Returns the walks that the command line asks for.
+pub(super) fn walks(args: &SpecArgs, file: &Path) -> SpecTest {
+    let test = SpecTest::new(file).options(options(args)).seed(args.seed.unwrap_or_default());
+    test.max_steps(args.max_steps.unwrap_or(MAX_STEPS)).depth(args.depth.unwrap_or(DEPTH))
+}
+
 fn print_text(args: &SpecArgs, cfg: &str, simulation: &Simulation, seconds: f32) {
     let Simulation { walks, steps, .. } = simulation;
+    let seed = args.seed.unwrap_or_default();
     if let Some(report) = &simulation.violation {
         print(cfg, report, seconds);
-        println!(
-            "  found in random walk {walks} of --seed {}; a shorter counterexample may exist",
-            args.seed
-        );
+        println!("  found in random walk {walks} of --seed {seed}; a shorter counterexample may exist");
         return;
     }
 
     verdicts::print_output(&simulation.printed);
     verdicts::print_notes(&[], &simulation.warnings);
     println!(
-        "{cfg}  inconclusive: no violation in {walks} random walks with {steps} steps in all  (seed {}, {seconds:.1} s)",
-        args.seed
+        "{cfg}  inconclusive: no violation in {walks} random walks with {steps} steps in all  (seed {seed}, {seconds:.1} s)"
     );
     verdicts::print(&simulation.verdicts);
     println!("  a larger --max-steps or --depth goes further, and another --seed takes other walks");
@@ -80,6 +84,6 @@ fn print_json(args: &SpecArgs, cfg: &str, simulation: &Simulation) {
         }),
     };
     result["distinct"] = json!(null);
-    result["simulation"] = json!({ "seed": args.seed, "walks": simulation.walks, "steps": simulation.steps });
+    result["simulation"] = json!({ "seed": args.seed.unwrap_or_default(), "walks": simulation.walks, "steps": simulation.steps });
     println!("{result:#}");
 }

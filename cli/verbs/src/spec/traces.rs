@@ -4,13 +4,9 @@ use std::path::Path;
 use anstream::{eprintln, println};
 use anyhow::anyhow;
 use serde_json::json;
-use synod_tla::{Coverage, Module, Partial, SpecTest, TestError, TlaError};
+use synod_tla::{Coverage, Module, Partial, TestError, TlaError};
 
-use super::{
-    SpecArgs,
-    check::{PROGRESS_AFTER, options, print_progress},
-    module::without_verdict,
-};
+use super::{SpecArgs, check::options, module::without_verdict, simulate::walks};
 use crate::{exit::Exit, failure::Failure};
 
 pub(super) fn write(args: &SpecArgs, file: Option<&Path>, folder: &Path) -> Result<Exit, Failure> {
@@ -63,13 +59,12 @@ pub(super) fn write(args: &SpecArgs, file: Option<&Path>, folder: &Path) -> Resu
 fn paths(args: &SpecArgs, file: &Path, folder: &Path) -> Result<Coverage, TestError> {
     let options = options(args);
     let cfg = args.cfg.first().map(String::as_str);
-    let mut test =
-        SpecTest::new(file).actions(&args.action).seed(args.seed).max_steps(args.max_steps).depth(args.depth);
+    let mut test = walks(args, file).actions(&args.action);
     if let Some(cfg) = cfg {
         test = test.cfg(cfg);
     }
     if args.counterexample {
         test = test.replay(&Module::find(file, cfg)?.check_with(&options)?);
     }
-    test.memory(options.memory).progress(PROGRESS_AFTER, print_progress).write_traces(folder)
+    test.write_traces(folder)
 }

@@ -1,0 +1,46 @@
+//! Names each option of `synod spec` that the rest of the command line leaves without an effect.
+//!
+//! Scripts may have such a command line, so it gets a warning and still runs.
+use anstream::eprintln;
+
+use super::SpecArgs;
+
+/// `has_file` says whether the command names a `.tla` file, and not one of Synod's folders.
+pub(super) fn warn(args: &SpecArgs, has_file: bool) {
+    let has_traces = args.traces.is_some();
+    let has_walks = has_traces || args.simulate;
+    // With `--counterexample`, the traces come from an ordinary check.
+    let only_writes = has_traces && !args.counterexample;
+    let is_tlc = args.engine.as_deref() == Some("tlc");
+
+    let needs_walks = "it belongs to --traces and --simulate";
+    let checks_nothing = "--traces checks no property, and ends at --max-steps";
+    let options = [
+        ("--up-to", args.up_to.is_some() && has_file, "a .tla file is checked with one cfg"),
+        ("--up-to", args.up_to.is_some() && !has_file && !args.cfg.is_empty(), "--cfg names the models"),
+        (
+            "--memory",
+            args.memory.is_some() && is_tlc,
+            "TLC's limit is Java's, such as JAVA_TOOL_OPTIONS=-Xmx4g",
+        ),
+        ("--jobs", args.jobs.is_some_and(|jobs| jobs > 1) && is_tlc && has_file, "TLC runs with one worker"),
+        (
+            "--jobs",
+            args.jobs.is_some_and(|jobs| jobs > 1) && (only_writes || args.simulate),
+            "walks use one thread",
+        ),
+        ("--timeout", args.timeout.is_some() && only_writes, checks_nothing),
+        ("--no-deadlock", args.no_deadlock && only_writes, checks_nothing),
+        ("--only", !args.only.is_empty() && !args.mutate, "it belongs to --mutate"),
+        ("--action", !args.action.is_empty() && !has_traces, "it belongs to --traces"),
+        ("--max-steps", args.max_steps.is_some() && !has_walks, needs_walks),
+        ("--depth", args.depth.is_some() && !has_walks, needs_walks),
+        ("--seed", args.seed.is_some() && !has_walks, needs_walks),
+    ];
+
+    for (option, is_unused, why) in options {
+        if is_unused {
+            eprintln!("warning: {option} has no effect here: {why}");
+        }
+    }
+}
