@@ -16,6 +16,7 @@ mod refusal;
 mod responses;
 pub(crate) mod transactions;
 mod values;
+mod watchdog;
 
 use std::{
     collections::HashSet,
@@ -30,7 +31,11 @@ use synod_linearizability::{Format, Options, outcomes::Tally, transactions::Tran
 
 use anstream::{eprintln, print, println};
 
-use self::{consistency::RequestedModel, refusal::Refusal};
+use self::{
+    consistency::RequestedModel,
+    refusal::Refusal,
+    watchdog::{Stop, Watchdog},
+};
 use crate::{args::LinArgs, commands::progress_bar, exit::Exit, failure::Failure};
 
 /// Checks each file, and prints the verdicts.
@@ -86,7 +91,7 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
         let remarks = match judgement {
             Ok(CheckedHistory::Operations(found)) => &found.remarks,
             Ok(CheckedHistory::Transactions(found)) => &found.remarks,
-            Err(_) => continue,
+            Ok(CheckedHistory::Stopped(_)) | Err(_) => continue,
         };
         remarks.iter().for_each(|remark| eprintln!("note: {}: {remark}", path.display()));
     }
@@ -140,6 +145,8 @@ enum CheckedHistory {
     Operations(operations::Judgement),
     /// Transactions on lists or registers.
     Transactions(transactions::Judgement),
+    /// The check went beyond a limit.
+    Stopped(Stop),
 }
 
 /// Checks the files one after the other, since each check uses all cores. Text output is printed as soon as a
@@ -148,19 +155,18 @@ fn check_files(args: &LinArgs) -> Vec<FileResult> {
     let template = "{bar:30} {pos} of {len} histories, {msg}, eta {eta}";
     let bar =
         if args.json { ProgressBar::hidden() } else { progress_bar(Some(args.files.len() as u64), template) };
+    let mut watchdog = Watchdog::new(args);
     let one = |path: &PathBuf| {
         bar.set_message(path.display().to_string());
         let options = bounds(args);
-        let mut notes = Notes::default();
-        let judgement = check_file(path, args, &options, &mut notes)
-            .map_err(|refusal| refusal.without_passed_flags(args));
-        let mut result = FileResult { path: path.clone(), judgement, notes };
+        watchdog.begin_file();
+        let mut result = FileResult::of(path, args, &options, &mut watchdog);
         if args.json {
             // The text is not needed, but the call stores the verdicts on weaker models for the JSON.
-            result.hints_and_weaker_models(args, &options);
+            result.hints_and_weaker_models(args, &options, &mut watchdog);
         } else {
             // The bar would be drawn into a line that is not finished.
-            bar.suspend(|| result.print_verdict(args, &options));
+            bar.suspend(|| result.print_verdict(args, &options, &mut watchdog));
         }
         bar.inc(1);
         result
@@ -188,6 +194,8 @@ fn check_file(
 ) -> Result<CheckedHistory, Refusal> {
     let mut text = input::read(path)?;
     notes.skipped = reading::skip(&mut text, &args.skip);
+    // The text stays in memory, and the parsed history takes about as much again.
+    let options = &options.clone().holding(2 * text.len());
 
     let result = check_text(path, &text, args, options, notes);
     if matches!(result, Err(Refusal::Malformed(_)))
@@ -293,9 +301,22 @@ fn check_transactions(
 }
 
 impl FileResult {
+    fn of(path: &Path, args: &LinArgs, options: &Options, watchdog: &mut Watchdog) -> Self {
+        let (own_path, args, options) = (path.to_owned(), args.clone(), options.clone());
+        let checked = watchdog.run(move || {
+            let mut notes = Notes::default();
+            let judgement = check_file(&own_path, &args, &options, &mut notes);
+            (judgement.map_err(|refusal| refusal.without_passed_flags(&args)), notes)
+        });
+
+        let (judgement, notes) =
+            checked.unwrap_or_else(|stop| (Ok(CheckedHistory::Stopped(stop)), Notes::default()));
+        FileResult { path: path.to_owned(), judgement, notes }
+    }
+
     /// Prints the verdict, and only then looks for a hint and for weaker models, so that the user does not
     /// wait for these.
-    fn print_verdict(&mut self, args: &LinArgs, options: &Options) {
+    fn print_verdict(&mut self, args: &LinArgs, options: &Options, watchdog: &mut Watchdog) {
         let path = self.path.display();
         let text = match &self.judgement {
             Err(refusal) => {
@@ -304,13 +325,14 @@ impl FileResult {
             }
             Ok(CheckedHistory::Transactions(found)) => found.text(),
             Ok(CheckedHistory::Operations(found)) => found.text(),
+            Ok(CheckedHistory::Stopped(stop)) => format!("? not decided: {stop}"),
         };
         // The path comes first, so that editors recognise it in a list of messages.
         print!("{path}: {text}");
         // An error is ignored here: if stdout cannot be written, printing the rest of the line fails, too,
         // and reports it.
         let _ = stdout().flush();
-        print!("{}", self.hints_and_weaker_models(args, options));
+        print!("{}", self.hints_and_weaker_models(args, options, watchdog));
         if let Ok(CheckedHistory::Operations(found)) = &self.judgement {
             found.detail_lines.iter().for_each(|line| print!("\n{line}"));
         }
@@ -326,12 +348,18 @@ impl FileResult {
         match self.judgement.as_ref().ok()? {
             CheckedHistory::Operations(found) => Some(&found.tally),
             CheckedHistory::Transactions(found) => Some(&found.tally),
+            CheckedHistory::Stopped(_) => None,
         }
     }
 
-    fn hints_and_weaker_models(&mut self, args: &LinArgs, options: &Options) -> String {
+    fn hints_and_weaker_models(
+        &mut self,
+        args: &LinArgs,
+        options: &Options,
+        watchdog: &mut Watchdog,
+    ) -> String {
         match &mut self.judgement {
-            Ok(CheckedHistory::Operations(found)) => found.hints_and_weaker_models(args, options),
+            Ok(CheckedHistory::Operations(found)) => found.hints_and_weaker_models(args, options, watchdog),
             _ => String::new(),
         }
     }
@@ -342,6 +370,9 @@ impl FileResult {
             Err(refusal) => json!({ "verdict": "refused", "error": refusal.to_string() }),
             Ok(CheckedHistory::Transactions(found)) => found.json(),
             Ok(CheckedHistory::Operations(found)) => found.json(),
+            Ok(CheckedHistory::Stopped(stop)) => {
+                json!({ "verdict": "unknown", "unknown": { "why": stop.to_string(), "prefix": [] } })
+            }
         };
         if let Some(tally) = self.tally() {
             members["outcomes"] = outcomes::json(tally);
@@ -355,6 +386,7 @@ impl FileResult {
             Err(refusal) => refusal.exit(),
             Ok(CheckedHistory::Transactions(found)) => found.exit(),
             Ok(CheckedHistory::Operations(found)) => found.exit(),
+            Ok(CheckedHistory::Stopped(_)) => Exit::Inconclusive,
         }
     }
 }

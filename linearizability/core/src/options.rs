@@ -23,11 +23,13 @@ pub struct Options {
     pub explain: bool,
     /// When the timeout began to run; `None` until a check starts it.
     since: Option<Instant>,
+    /// The bytes that the caller holds, which count towards `memory`.
+    held: usize,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { steps: None, memory: None, timeout: None, explain: true, since: None }
+        Options { steps: None, memory: None, timeout: None, explain: true, since: None, held: 0 }
     }
 }
 
@@ -42,6 +44,13 @@ impl Options {
     /// [`Model::heap_bytes`](crate::Model::heap_bytes).
     pub fn memory(mut self, bytes: usize) -> Self {
         self.memory = Some(bytes);
+        self
+    }
+
+    /// Counts these bytes, such as those of the history, towards the memory bound.
+    #[doc(hidden)]
+    pub fn holding(mut self, bytes: usize) -> Self {
+        self.held = bytes;
         self
     }
 
@@ -85,7 +94,7 @@ impl Options {
     #[doc(hidden)]
     pub fn exceeded(&self, bytes: usize) -> Option<Why> {
         let time = || self.timeout.filter(|&limit| self.elapsed() >= limit - limit / 20).map(Why::Time);
-        self.memory.filter(|&limit| bytes > limit).map(Why::Memory).or_else(time)
+        self.memory.filter(|&limit| bytes > limit.saturating_sub(self.held)).map(Why::Memory).or_else(time)
     }
 
     /// Returns whether there is time to begin more work.

@@ -96,50 +96,61 @@ impl<'a> Csv<'a> {
         text.lines().take(self.line - 1).filter(|line| !line.trim().is_empty()).count()
     }
 
-    /// Returns all non-empty rows. It skips the repeated headers of concatenated files.
-    pub(super) fn records(&mut self) -> Result<Vec<Record>, HistoryError> {
-        let mut reader = self.rows.clone();
-        let mut records = Vec::new();
-        while let Some((line, mut cells)) = reader.record()? {
-            // Drop empty cells at the end, so that an empty row has no cells.
-            while cells.pop_if(|last| last.text.is_none()).is_some() {}
-            let is_header = || cells.iter().map(trimmed).eq(self.names.iter().take(cells.len()));
-            if !cells.is_empty() && !is_header() && !is_decoration(&cells) {
-                records.push((line, cells));
-            }
-        }
-
-        let width = self.names.len();
-        if self.lacks_first_name(&records) {
+    /// Returns the non-empty rows one by one, since all cells together take twenty times the text's memory.
+    pub(super) fn records(&mut self) -> impl Iterator<Item = Result<Record, HistoryError>> + use<'a> {
+        let rows = self.data_rows();
+        let (width, separator) = (self.names.len(), self.rows.separator);
+        if self.lacks_first_name() {
             self.names.insert(0, String::new());
         }
 
-        // A value beyond the last column suggests an unquoted separator, which would shift the cells.
-        let has_surplus =
-            |cells: &[Cell]| cells.iter().skip(self.names.len()).any(|cell| !is_null(trimmed(cell)));
-        if let Some((line, cells)) = records.iter().find(|(_, cells)| has_surplus(cells)) {
+        let columns = self.names.len();
+        rows.map(move |row| {
+            // A value beyond the last column suggests an unquoted separator, which would shift the cells.
+            let (line, cells) = row?;
+            if cells.iter().skip(columns).all(|cell| is_null(trimmed(cell))) {
+                return Ok((line, cells));
+            }
+
             let last = brief(cells.last().map(trimmed).unwrap_or_default());
             let reason = format!(
                 "this row has {} cells and the header {width}, so `{last}` belongs to no column; put quotes \
-                 around a value with a `{}` in it, or give the column a name",
+                 around a value with a `{separator}` in it, or give the column a name",
                 cells.len(),
-                self.rows.separator
             );
-            return Err(HistoryError::NoOperation { line: *line, reason });
-        }
-        Ok(records)
+            Err(HistoryError::NoOperation { line, reason })
+        })
+    }
+
+    /// Returns the rows without the empty ones, the rules, and the repeated headers of concatenated files.
+    fn data_rows(&self) -> impl Iterator<Item = Result<Record, HistoryError>> + use<'a> {
+        let (mut reader, names) = (self.rows.clone(), self.names.clone());
+        let mut next = move || {
+            while let Some((line, mut cells)) = reader.record()? {
+                // Drop empty cells at the end, so that an empty row has no cells.
+                while cells.pop_if(|last| last.text.is_none()).is_some() {}
+                let is_header = || cells.iter().map(trimmed).eq(names.iter().take(cells.len()));
+                if !cells.is_empty() && !is_header() && !is_decoration(&cells) {
+                    return Ok(Some((line, cells)));
+                }
+            }
+            Ok(None)
+        };
+        std::iter::from_fn(move || next().transpose())
     }
 
     /// Returns whether the header has no place for the first column. R writes the names of rows there.
-    fn lacks_first_name(&self, records: &[Record]) -> bool {
+    fn lacks_first_name(&self) -> bool {
         let is_operation = |cells: &[Cell], index: usize| {
             cells.get(index).map(trimmed).is_some_and(|name| Function::named(name).is_some())
         };
         let Some(op) = self.names.iter().position(|name| Column::named(name) == Some(Column::Op)) else {
             return false;
         };
-        let is_moved = |(_, cells): &Record| !is_operation(cells, op) && is_operation(cells, op + 1);
-        !records.is_empty() && records.iter().all(is_moved)
+
+        let mut rows = self.data_rows().map_while(Result::ok).peekable();
+        rows.peek().is_some()
+            && rows.all(|(_, cells)| !is_operation(&cells, op) && is_operation(&cells, op + 1))
     }
 }
 
@@ -274,7 +285,8 @@ mod tests {
     #[track_caller]
     fn check(text: &str, expected: &[(usize, &[&str])]) {
         let mut table = Csv::of(text, &Legend::default()).unwrap_or_else(|| panic!("{text}: no table"));
-        let records = table.records().unwrap_or_else(|error| panic!("{text}: {error}"));
+        let records =
+            table.records().collect::<Result<Vec<_>, _>>().unwrap_or_else(|error| panic!("{text}: {error}"));
         let cell = |cell: &Cell| cell.text.clone().unwrap_or("-".to_owned());
         let rows: Vec<(usize, Vec<String>)> = records
             .iter()
@@ -327,7 +339,12 @@ mod tests {
     #[test]
     fn a_row_that_does_not_fit_is_refused() {
         let refused = |text: &str| {
-            Csv::of(text, &Legend::default()).expect("a table").records().expect_err(text).to_string()
+            Csv::of(text, &Legend::default())
+                .expect("a table")
+                .records()
+                .find_map(Result::err)
+                .expect(text)
+                .to_string()
         };
         assert_eq!(
             refused("client,op,value\n1,put,5\n1,put,6,7"),

@@ -27,10 +27,8 @@ pub(super) fn are_in(table: &Csv<'_>, legend: &Legend) -> bool {
 
     let is_kind = |word: &str| Kind::named(&word.trim().to_lowercase()).is_some();
     let has_kinds = || {
-        let records = table.clone().records().unwrap_or_default();
-        records
-            .iter()
-            .all(|(_, cells)| cells.get(index).and_then(|cell| cell.text.as_deref()).is_some_and(is_kind))
+        let mut records = table.clone().records().map_while(Result::ok);
+        records.all(|(_, cells)| cells.get(index).and_then(|cell| cell.text.as_deref()).is_some_and(is_kind))
     };
     table.is_of_operations && !table.names.iter().any(is_start) && has_kinds()
 }
@@ -40,7 +38,7 @@ pub(super) fn of(text: &str, legend: &Legend) -> Result<Option<String>, HistoryE
     let Some(mut table) = Csv::of(text, legend).filter(|table| are_in(table, legend)) else {
         return Ok(None);
     };
-    let records = table.records()?;
+    let records = table.records();
     let columns: Vec<Option<Column>> =
         table.names.iter().map(|name| Some(legend.meaning(name)?.column)).collect();
 
@@ -48,7 +46,8 @@ pub(super) fn of(text: &str, legend: &Legend) -> Result<Option<String>, HistoryE
     let mut written = FastSet::default();
     let mut events = String::new();
     let mut lines = 1;
-    for (line, cells) in records {
+    for record in records {
+        let (line, cells) = record?;
         // Each event stays on the line of its row, so that errors name the right one.
         for _ in lines..line {
             events.push('\n');

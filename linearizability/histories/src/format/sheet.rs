@@ -22,28 +22,57 @@ pub(super) struct Cell {
     pub(super) is_quoted: bool,
 }
 
-/// A row whose cells are in the order of the `Header`.
+/// A row whose cells are in the order of the `Header`. A table may have millions of rows, so the cells of one
+/// share an allocation.
 #[derive(Default)]
 pub(super) struct Record {
     pub(super) line: usize,
-    cells: Vec<Option<(Box<str>, bool)>>,
+    /// The texts of all cells, one after the other.
+    text: Box<str>,
+    spans: Box<[Span]>,
     /// The cells that belong to no column, as (name, text).
     pub(super) others: Vec<(String, String)>,
 }
 
+/// A cell of a [`Record`], whose text begins at the end of the one before.
+#[derive(Clone, Copy)]
+struct Span {
+    end: u32,
+    has_text: bool,
+    is_quoted: bool,
+}
+
+/// The cells of a longer row might not fit a [`Span`] after it has been joined with its return.
+const MAX_ROW_BYTES: usize = 1 << 30;
+
 impl Record {
     pub(super) fn get(&self, index: usize) -> Option<&str> {
-        self.cells.get(index)?.as_ref().map(|(text, _)| &**text)
+        let span = self.spans.get(index).filter(|span| span.has_text)?;
+        let start = index.checked_sub(1).map_or(0, |before| self.spans[before].end);
+        Some(&self.text[start as usize..span.end as usize])
     }
 
     pub(super) fn is_quoted(&self, index: usize) -> bool {
-        matches!(self.cells.get(index), Some(Some((_, true))))
+        self.spans.get(index).is_some_and(|span| span.has_text && span.is_quoted)
     }
 
     pub(super) fn set(&mut self, index: usize, text: Option<&str>, is_quoted: bool) {
-        self.cells.resize(self.cells.len().max(index + 1), None);
-        self.cells[index] = text.map(|text| (text.into(), is_quoted));
+        let width = self.spans.len().max(index + 1);
+        let mut cells: Vec<_> = (0..width).map(|at| (self.get(at), self.is_quoted(at))).collect();
+        cells[index] = (text, is_quoted);
+        (self.text, self.spans) = pack(&cells);
     }
+}
+
+/// Joins cells, each of which is a text and whether it has quotes.
+fn pack(cells: &[(Option<&str>, bool)]) -> (Box<str>, Box<[Span]>) {
+    let mut joined = String::with_capacity(cells.iter().flat_map(|(text, _)| *text).map(str::len).sum());
+    let mut spans = Vec::with_capacity(cells.len());
+    for &(text, is_quoted) in cells {
+        joined += text.unwrap_or_default();
+        spans.push(Span { end: joined.len() as u32, has_text: text.is_some(), is_quoted });
+    }
+    (joined.into(), spans.into())
 }
 
 /// The rows of a table that were read so far.
@@ -83,16 +112,24 @@ impl Sheet {
             return Ok(false);
         }
 
-        for (meaning, cell) in chosen {
-            let index = self.header.add(meaning, &cell.name);
+        if chosen.iter().flat_map(|(_, cell)| &cell.text).map(String::len).sum::<usize>() > MAX_ROW_BYTES {
+            let reason = "this row has more than 1 GiB; record a hash of each large value instead".to_owned();
+            return Err(HistoryError::NoOperation { line, reason });
+        }
+
+        let mut by_column = Vec::with_capacity(chosen.len());
+        for (meaning, cell) in &chosen {
+            let index = self.header.add(*meaning, &cell.name);
             if self.header.units[index] != meaning.unit {
                 let [name, other] = [&cell.name, &self.header.names[index]].map(brief);
                 let reason =
                     format!("`{name}` has a different unit from the earlier `{other}`; use one unit for all");
                 return Err(HistoryError::Time { line, reason });
             }
-            record.set(index, cell.text.as_deref(), cell.is_quoted);
+            by_column.resize(by_column.len().max(index + 1), (None, false));
+            by_column[index] = (cell.text.as_deref(), cell.is_quoted);
         }
+        (record.text, record.spans) = pack(&by_column);
 
         let name = self.header.index_of(Column::Op).and_then(|index| record.get(index));
         // Events are paired first, because a completion may lack the name of its operation.

@@ -78,7 +78,8 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         sheet.add(table.line, table.named(Vec::new()))?;
         sheet.records.clear();
         left_out = table.titles(text);
-        for (line, cells) in table.records()? {
+        for record in table.records() {
+            let (line, cells) = record?;
             if !sheet.add(line, table.named(cells))? {
                 left_out += 1;
             }
@@ -155,7 +156,7 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
 
     // Third pass: add the operations.
     let mut clients = Clients::default();
-    for (row, outcome) in rows.iter().zip(outcomes) {
+    for (row, outcome) in rows.into_iter().zip(outcomes) {
         if let Some(columns) = builder.columns() {
             // Keep the unused cells, so that the caller can test whether one of their columns is really a
             // key.

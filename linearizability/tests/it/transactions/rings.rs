@@ -3,7 +3,7 @@
 //! In a `wr` dependency the later transaction reads the earlier one's append. In an `rw` dependency it
 //! appends what the earlier one missed. A cycle is G1c without an `rw`, G-single with one, G-nonadjacent with
 //! several that are apart, and G2 with two in a row.
-use synod_linearizability::transactions::{Operation, Transaction};
+use synod_linearizability::transactions::{Operation, Transaction, TransactionHistory, check};
 
 use super::report;
 
@@ -48,4 +48,22 @@ fn a_long_cycle_is_found_and_named() {
 #[ignore = "slow"]
 fn a_vast_cycle_costs_no_square() {
     expect(ring(4_000, |_| false), "G1c", false);
+}
+
+/// A search from each transaction of the long chain would be too much work to find the shortest cycle.
+#[test]
+#[ignore = "slow"]
+fn a_cycle_of_registers_is_found_behind_a_long_chain() {
+    let mut transactions = ring(3, |_| false);
+    let link = |number: i64| {
+        let read = if number == 10 { Operation::read(9, []) } else { Operation::read(number - 1, [1]) };
+        let operations = [read, Operation::append(number, 1)];
+        Transaction::called(number as u64, 0, operations).committed(9)
+    };
+    transactions.splice(..0, (10..5_000).map(link));
+
+    let report = check(&TransactionHistory::of_registers(transactions).expect("a history"));
+    let found: Vec<_> =
+        report.anomalies.iter().map(|anomaly| (anomaly.cycle.len(), anomaly.is_shortest)).collect();
+    assert_eq!(found, [(3, true)]);
 }

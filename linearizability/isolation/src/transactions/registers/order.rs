@@ -10,16 +10,21 @@
 //! leaves one.
 //!
 //! Estimates of when each transaction took effect break the ties in topological orders.
-use std::{cmp::Reverse, collections::BinaryHeap};
+use std::{
+    cmp::Reverse,
+    collections::{BinaryHeap, VecDeque},
+};
 
 use super::{has_snapshots, reads::Registers};
 use crate::{
     Options,
+    hash::FastMap,
     transactions::{
         Anomaly, AnomalyKind, Dependency, Edge, Held, Level, Model, Name, Order,
+        components::{Components, View, components},
         cycles::kind_of,
         dependencies::{Event, real_time},
-        graph::Kinds,
+        graph::{GraphBuilder, Kinds},
         model::weakest_level,
     },
 };
@@ -72,7 +77,7 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, options: &Options) -
 
     let graph = Precedence::new(registers, model);
     if graph.sorted_nodes(&registers.moments[0]).is_none() {
-        return Found::Cycle(graph.cycle());
+        return Found::Cycle(graph.cycle(options));
     }
     if !has_snapshots(model.level) {
         // The level proscribes no cycle with an `rw`, so any order of the writes that the graph allows will
@@ -281,7 +286,7 @@ impl<'a> Precedence<'a> {
                 return Found::Unknown;
             }
             let Some(sorted_nodes) = self.sorted_nodes(&self.registers.moments[0]) else {
-                return Found::Cycle(self.cycle());
+                return Found::Cycle(self.cycle(budget.options));
             };
             let Some(reach) = Reach::new(&self, &sorted_nodes) else {
                 has_reach_table = false;
@@ -311,7 +316,7 @@ impl<'a> Precedence<'a> {
                 let [one, other] = [true, false].map(|is_first| {
                     let mut ordered = self.clone();
                     ordered.order_pair(pair, is_first);
-                    ordered.cycle()
+                    ordered.cycle(budget.options)
                 });
                 return Found::Cycle(milder(one, other));
             }
@@ -393,55 +398,80 @@ impl<'a> Precedence<'a> {
             || readers.any(|&reader| reach.leads(self.second(later), reader))
     }
 
-    /// Returns a shortest cycle; the graph must have one. In a large graph, it is the shortest through some
-    /// of the nodes.
-    fn cycle(&self) -> Anomaly {
-        /// The maximum number of start nodes.
-        const MAX_STARTS: usize = 2_000;
-        let mut shortest: Option<Vec<(u32, Arc)>> = None;
-        let mut starts = 0;
-        for start in 0..self.transactions {
-            if starts == MAX_STARTS && shortest.is_some() {
+    /// Returns a shortest cycle; the graph must have one. In a large graph, or at the time limit, it is the
+    /// shortest through some of the nodes.
+    fn cycle(&self, options: &Options) -> Anomaly {
+        /// The maximum number of nodes that all searches for a shorter cycle together may reach.
+        const MAX_REACHED: usize = 500_000;
+        let components = self.components();
+        let is_on_cycle = |&node: &u32| {
+            self.arcs[node as usize]
+                .iter()
+                .any(|arc| arc.to == node || components.joins((node, false), (arc.to, false)))
+        };
+
+        let mut shortest: Vec<(u32, Arc)> = Vec::new();
+        let mut is_shortest = true;
+        let mut reached = 0;
+        for start in (0..self.transactions).filter(is_on_cycle) {
+            if !shortest.is_empty() && (reached >= MAX_REACHED || !options.has_time()) {
+                is_shortest = false;
                 break;
             }
-            if self.arcs[start as usize].is_empty() {
-                continue;
+
+            let bound = if shortest.is_empty() { usize::MAX } else { shortest.len() };
+            let reached_by = self.search(start, bound, &components);
+            reached += reached_by.len();
+            if reached_by.contains_key(&start) {
+                shortest = self.trace_back(start, &reached_by);
             }
-            starts += 1;
-            if let Some(walk) = self.walk(start, shortest.as_ref().map_or(usize::MAX, Vec::len)) {
-                shortest = Some(walk);
+            if shortest.len() <= 2 {
+                break;
             }
         }
-
-        self.to_anomaly(&shortest.expect("some nodes could not be put in turn"), starts < MAX_STARTS)
+        assert!(!shortest.is_empty(), "some nodes could not be put in turn");
+        self.to_anomaly(&shortest, is_shortest)
     }
 
-    /// Returns the shortest cycle through a transaction, without the junctions, if it is shorter than
-    /// `bound`.
-    fn walk(&self, start: u32, bound: usize) -> Option<Vec<(u32, Arc)>> {
-        let mut reached_by: Vec<Option<(u32, Arc)>> = vec![None; self.arcs.len()];
-        let mut queue = std::collections::VecDeque::from([start]);
-        while let Some(node) = queue.pop_front() {
-            for &arc in &self.arcs[node as usize] {
-                if reached_by[arc.to as usize].is_some() {
-                    continue;
-                }
-                reached_by[arc.to as usize] = Some((node, arc));
-                if arc.to == start {
-                    let walk = self.trace_back(start, &reached_by);
-                    return (walk.len() < bound).then_some(walk);
-                }
-                queue.push_back(arc.to);
+    fn components(&self) -> Components {
+        // All nodes count as transactions, because the second nodes already hide the cycles that are allowed.
+        let mut graph = GraphBuilder::new(self.arcs.len() as u32);
+        for (from, arcs) in (0..).zip(&self.arcs) {
+            for arc in arcs {
+                graph.arc(from, arc.to, Kinds::FREE);
             }
         }
-        None
+        components(&graph.finish(), View { kinds: Kinds::FREE, is_sparse: false })
+    }
+
+    /// Searches breadth first for a cycle through `start` that has fewer than `bound` transactions. Returns the
+    /// edge by which it has reached each node, and so has one for `start` if there is such a cycle.
+    fn search(&self, start: u32, bound: usize, components: &Components) -> FastMap<u32, (u32, Arc)> {
+        let mut reached_by = FastMap::default();
+        let mut queue = VecDeque::from([(start, 0)]);
+        while let Some((node, length)) = queue.pop_front() {
+            for &arc in &self.arcs[node as usize] {
+                let length = length + usize::from(arc.kind != Kinds::FREE);
+                let leads_back = arc.to == start || components.joins((start, false), (arc.to, false));
+                if length >= bound || !leads_back || reached_by.contains_key(&arc.to) {
+                    continue;
+                }
+
+                reached_by.insert(arc.to, (node, arc));
+                if arc.to == start {
+                    return reached_by;
+                }
+                queue.push_back((arc.to, length));
+            }
+        }
+        reached_by
     }
 
     /// Returns the cycle that a search from `start` has found, given the edge by which it reached each node.
-    fn trace_back(&self, start: u32, reached_by: &[Option<(u32, Arc)>]) -> Vec<(u32, Arc)> {
+    fn trace_back(&self, start: u32, reached_by: &FastMap<u32, (u32, Arc)>) -> Vec<(u32, Arc)> {
         let mut walk = Vec::new();
         let mut node = start;
-        while let Some((before, arc)) = reached_by[node as usize] {
+        while let Some(&(before, arc)) = reached_by.get(&node) {
             // A path keeps the kind of the edge that led into a junction.
             if arc.kind != Kinds::FREE {
                 let is_second = before >= self.transactions;
