@@ -105,7 +105,7 @@ fn the_deadlock_flag_of_tlc_turns_the_check_off() {
 #[test]
 fn an_option_without_an_effect_is_named() {
     let dir = model("spec-unused", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known");
-    for option in ["--up-to ci", "--only Next", "--action Next", "--seed 1", "--depth 5", "--max-steps 5"] {
+    for option in ["--up-to ci", "--only Next", "--action Next"] {
         let output = exits(&dir, &format!("spec M.tla --engine tla-checker {option}"), 0);
         has(&stderr(&output), &format!("warning: {} has no effect here", option.split(' ').next().unwrap()));
     }

@@ -136,17 +136,17 @@ pub(crate) struct SpecArgs {
     pub simulate: bool,
 
     /// With --traces or --simulate: limit on the steps of all paths together. A model that needs more is
-    /// sampled [default: 200000]
-    #[arg(long, value_name = "N", requires = "walks", value_parser = integer_in::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
-    pub max_steps: Option<usize>,
+    /// sampled
+    #[arg(long, value_name = "N", default_value = "200000", requires = "walks", value_parser = integer_in::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
+    pub max_steps: usize,
 
-    /// With --traces or --simulate: length of the random walks through a sampled model [default: 100]
-    #[arg(long, value_name = "N", requires = "walks", value_parser = integer_in::<usize>(1..=1_000_000), allow_negative_numbers = true)]
-    pub depth: Option<usize>,
+    /// With --traces or --simulate: length of the random walks through a sampled model
+    #[arg(long, value_name = "N", default_value = "100", requires = "walks", value_parser = integer_in::<usize>(1..=1_000_000), allow_negative_numbers = true)]
+    pub depth: usize,
 
-    /// With --traces or --simulate: seed for the order of the transitions, and for the random walks [default: 0]
-    #[arg(long, value_name = "N", requires = "walks", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
-    pub seed: Option<u64>,
+    /// With --traces or --simulate: seed for the order of the transitions, and for the random walks
+    #[arg(long, value_name = "N", default_value = "0", requires = "walks", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
+    pub seed: u64,
 
     /// With --traces: name the steps of the traces after this definition, and not after one that wraps it.
     /// May be repeated

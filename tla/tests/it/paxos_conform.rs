@@ -152,17 +152,21 @@ fn runs_in_which_acceptors_change_are_behaviours_of_the_spec() {
     assert_runs_conform_with_setup::<MultiPaxos>(&runs, &reconfiguring_setup(&runs, 60), &required_actions);
 }
 
-/// A server takes a snapshot when new acceptors take over. So a restart executes a change again only within
-/// the window, which is long here.
+/// A server takes a snapshot when new acceptors take over, so a restart executes a change again only before
+/// that. Here the window fills slowly, and crashes are frequent.
 #[test]
 #[ignore = "slow"]
 fn runs_in_which_a_restart_executes_a_change_again_are_behaviours_of_the_spec() {
-    let config = |nodes| Config { window: 100, ..MultiPaxos::config(nodes) };
+    let config = |nodes| Config { window: 40, max_slots_per_message: 1, ..MultiPaxos::config(nodes) };
     let runs =
-        Runs { seeds: 4, cluster_sizes: &[4], operations: 60, faults: &[Fault::Crash], max_events: 1_500 };
+        Runs { seeds: 3, cluster_sizes: &[4], operations: 60, faults: &[Fault::Crash], max_events: 2_000 };
     let setup = RunSetup {
-        time: Duration::from_secs(20),
-        overrides: &[("load.churn", "4")],
+        time: Duration::from_secs(10),
+        overrides: &[
+            ("load.churn", "4"),
+            ("nemesis.crash", "every 100ms..300ms for 10ms..50ms"),
+            ("disk.sync", "20ms..40ms"),
+        ],
         ..runs.setup_with(config)
     };
     assert_runs_conform_with_setup::<MultiPaxos>(&runs, &setup, &["Reexecute.reconfigured"]);

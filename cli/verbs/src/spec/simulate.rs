@@ -15,9 +15,6 @@ use super::{
 };
 use crate::{exit::Exit, failure::Failure};
 
-const MAX_STEPS: usize = 200_000;
-const DEPTH: usize = 100;
-
 pub(super) fn run(args: &SpecArgs, file: Option<&Path>) -> Result<Exit, Failure> {
     let (Some(file), 0..=1) = (file, args.cfg.len()) else {
         return Err(Failure::usage(anyhow!(
@@ -49,23 +46,25 @@ pub(super) fn run(args: &SpecArgs, file: Option<&Path>) -> Result<Exit, Failure>
 
 /// Returns the walks that the command line asks for.
 pub(super) fn walks(args: &SpecArgs, file: &Path) -> SpecTest {
-    let test = SpecTest::new(file).options(options(args)).seed(args.seed.unwrap_or_default());
-    test.max_steps(args.max_steps.unwrap_or(MAX_STEPS)).depth(args.depth.unwrap_or(DEPTH))
+    SpecTest::new(file).options(options(args)).seed(args.seed).max_steps(args.max_steps).depth(args.depth)
 }
 
 fn print_text(args: &SpecArgs, cfg: &str, simulation: &Simulation, seconds: f32) {
     let Simulation { walks, steps, .. } = simulation;
-    let seed = args.seed.unwrap_or_default();
     if let Some(report) = &simulation.violation {
         print(cfg, report, seconds);
-        println!("  found in random walk {walks} of --seed {seed}; a shorter counterexample may exist");
+        println!(
+            "  found in random walk {walks} of --seed {}; a shorter counterexample may exist",
+            args.seed
+        );
         return;
     }
 
     verdicts::print_output(&simulation.printed);
     verdicts::print_notes(&[], &simulation.warnings);
     println!(
-        "{cfg}  inconclusive: no violation in {walks} random walks with {steps} steps in all  (seed {seed}, {seconds:.1} s)"
+        "{cfg}  inconclusive: no violation in {walks} random walks with {steps} steps in all  (seed {}, {seconds:.1} s)",
+        args.seed
     );
     verdicts::print(&simulation.verdicts);
     println!("  a larger --max-steps or --depth goes further, and another --seed takes other walks");
@@ -84,6 +83,6 @@ fn print_json(args: &SpecArgs, cfg: &str, simulation: &Simulation) {
         }),
     };
     result["distinct"] = json!(null);
-    result["simulation"] = json!({ "seed": args.seed.unwrap_or_default(), "walks": simulation.walks, "steps": simulation.steps });
+    result["simulation"] = json!({ "seed": args.seed, "walks": simulation.walks, "steps": simulation.steps });
     println!("{result:#}");
 }

@@ -8,12 +8,10 @@ use super::SpecArgs;
 /// `has_file` says whether the command names a `.tla` file, and not one of Synod's folders.
 pub(super) fn warn(args: &SpecArgs, has_file: bool) {
     let has_traces = args.traces.is_some();
-    let has_walks = has_traces || args.simulate;
     // With `--counterexample`, the traces come from an ordinary check.
     let only_writes = has_traces && !args.counterexample;
     let is_tlc = args.engine.as_deref() == Some("tlc");
 
-    let needs_walks = "it belongs to --traces and --simulate";
     let checks_nothing = "--traces checks no property, and ends at --max-steps";
     let options = [
         ("--up-to", args.up_to.is_some() && has_file, "a .tla file is checked with one cfg"),
@@ -33,9 +31,6 @@ pub(super) fn warn(args: &SpecArgs, has_file: bool) {
         ("--no-deadlock", args.no_deadlock && only_writes, checks_nothing),
         ("--only", !args.only.is_empty() && !args.mutate, "it belongs to --mutate"),
         ("--action", !args.action.is_empty() && !has_traces, "it belongs to --traces"),
-        ("--max-steps", args.max_steps.is_some() && !has_walks, needs_walks),
-        ("--depth", args.depth.is_some() && !has_walks, needs_walks),
-        ("--seed", args.seed.is_some() && !has_walks, needs_walks),
     ];
 
     for (option, is_unused, why) in options {
