@@ -304,9 +304,12 @@ fn a_bank_with_other_balances_gets_its_hint_also_if_it_loses_money() {
 #[test]
 fn the_time_limit_holds_while_the_history_is_read() {
     let (input, _writer) = std::io::pipe().expect("a pipe");
-    let output = program(&folder("lin-endless"), "lin - --timeout 1ms").stdin(input).output();
+    let dir = folder("lin-endless");
+    write_file(&dir, "empty", "");
+    let output = program(&dir, "lin - empty --timeout 1ms").stdin(input).output();
     assert_eq!(output.status.code(), Some(3));
     has(&stdout(&output), "? not decided: the time limit of 1ms was reached");
+    has(&stdout(&output), "\nempty: ? not ");
 }
 
 #[test]
@@ -316,8 +319,10 @@ fn the_memory_limit_counts_the_history() {
     let rows: String =
         (0..600_000).map(|row| format!("1,put,x,{row},{},{}\n", 2 * row, 2 * row + 1)).collect();
     write_file(&dir, "large.csv", format!("client,op,key,value,start,end\n{rows}"));
-    assert_snapshot!(prints(&dir, "lin large.csv large.csv --memory 1MiB", 3), @"
+    write_file(&dir, "good", GOOD);
+    let text = prints(&dir, "lin large.csv good --memory 1MiB", 3);
+    has(&text, "good: 3 operations on cas-register: ✓ linearizable");
+    assert_snapshot!(text.lines().next().unwrap(), @"
     large.csv: ? not decided: the history and its check need more than 1.0 MiB of memory; try a larger --memory, or a shorter history
-    large.csv: ? not decided: an earlier file has used up the memory; check this one separately
     ");
 }

@@ -2,7 +2,7 @@
 use std::process::ExitCode;
 
 /// How a subcommand ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 #[repr(u8)]
 pub enum Exit {
     /// Every property that was checked holds.

@@ -16,26 +16,23 @@ mod refusal;
 mod responses;
 pub(crate) mod transactions;
 mod values;
-mod watchdog;
+mod worker;
 
 use std::{
     collections::HashSet,
-    io::{Write, stdout},
+    io::{self, Write, stdout},
     path::{Path, PathBuf},
 };
 
 use indicatif::ProgressBar;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::{Format, Options, outcomes::Tally, transactions::TransactionHistory};
 
 use anstream::{eprintln, print, println};
 
-use self::{
-    consistency::RequestedModel,
-    refusal::Refusal,
-    watchdog::{Stop, Watchdog},
-};
+use self::{consistency::RequestedModel, refusal::Refusal, worker::Worker};
 use crate::{args::LinArgs, commands::progress_bar, exit::Exit, failure::Failure};
 
 /// Checks each file, and prints the verdicts.
@@ -62,61 +59,84 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
                 .into(),
         );
     }
-    let result = check_files(args);
-    if args.json {
-        println!("{:#}", json(&result));
+    if let Some(first) = worker::first_file() {
+        worker::serve(args, first);
+        return Ok(Exit::Holds);
     }
-    let guessed = result.iter().filter(|result| result.notes.is_guessed).collect::<Vec<_>>();
-    if let Some((first, others)) = guessed.split_first() {
+
+    let reports = check_files(args).map_err(|error| {
+        Failure::environment(anyhow::anyhow!("the process that checks cannot start: {error}"))
+    })?;
+    if args.json {
+        // Operations are numbered from 0 in the order of the file.
+        let files: Vec<_> = reports.iter().map(|report| &report.json).collect();
+        println!("{:#}", json!({ "schema": "synod.lin/1", "files": files }));
+    }
+    print_notes(args, &reports);
+    Ok(exit(&reports))
+}
+
+fn print_notes(args: &LinArgs, reports: &[FileReport]) {
+    let guessed: Vec<_> = args.files.iter().zip(reports).filter(|(_, report)| report.is_guessed).collect();
+    if let Some(((first, _), others)) = guessed.split_first() {
         let others = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
         eprintln!(
             "note: {}{others}: read as a log of etcd, where `:fail :cas` says that the register held something else; if it says \
              that nothing happened, use --format jepsen",
-            first.path.display()
+            first.display()
         );
     }
-    for FileResult { path, judgement, notes: Notes { unread_columns, skipped, .. } } in &result {
-        if *skipped > 0 {
-            eprintln!("note: {}: --skip left out {}", path.display(), styles::count(*skipped as u64, "line"));
-        }
-        if !unread_columns.is_empty() && !matches!(judgement, Err(Refusal::MayBeKey(_))) {
-            let path = path.display();
-            let columns = unread_columns.join(", ");
-            eprintln!(
-                "note: {path}: these columns were ignored: {columns}; if one matters, pass --key NAME or --column NAME=ROLE"
-            );
+
+    for (path, report) in args.files.iter().zip(reports) {
+        for note in &report.notes {
+            eprintln!("note: {}: {note}", path.display());
         }
     }
-    for FileResult { path, judgement, .. } in &result {
-        let remarks = match judgement {
-            Ok(CheckedHistory::Operations(found)) => &found.remarks,
-            Ok(CheckedHistory::Transactions(found)) => &found.remarks,
-            Ok(CheckedHistory::Stopped(_)) | Err(_) => continue,
-        };
-        remarks.iter().for_each(|remark| eprintln!("note: {}: {remark}", path.display()));
-    }
-    if is_one_file_per_client(&result) {
+
+    // The files may be the parts of one history, each written by one client.
+    let clients: HashSet<_> = reports.iter().filter_map(|report| report.only_client.as_ref()).collect();
+    if reports.len() > 1 && clients.len() == reports.len() {
         eprintln!(
             "note: each file has a single, different client, and files are checked separately; if the clients shared a store, join \
              the files into one"
         );
     }
-    if let (Some(page), [FileResult { judgement: Ok(CheckedHistory::Operations(found)), .. }]) =
-        (&args.html, &result[..])
-        && found.has_page()
-    {
+
+    if let (Some(page), [FileReport { has_page: true, .. }]) = (&args.html, reports) {
         eprintln!("wrote {}", page.display());
     }
-    Ok(exit(&result))
 }
 
-/// Returns whether the files look like the parts of one history, each written by one client.
-fn is_one_file_per_client(results: &[FileResult]) -> bool {
-    let clients = results.iter().filter_map(|result| match &result.judgement {
-        Ok(CheckedHistory::Operations(found)) => found.only_client.as_ref(),
-        _ => None,
-    });
-    results.len() > 1 && clients.collect::<HashSet<_>>().len() == results.len()
+/// All that is printed about one file. A worker sends it to its parent.
+#[derive(Serialize, Deserialize)]
+struct FileReport {
+    exit: Exit,
+    /// The beginning of the verdict's line, or the reason why the file is refused.
+    verdict: Result<String, String>,
+    /// The rest of that line, and the lines below it.
+    details: String,
+    json: Value,
+    notes: Vec<String>,
+    is_guessed: bool,
+    only_client: Option<String>,
+    has_page: bool,
+}
+
+impl FileReport {
+    /// Returns the report on a file whose check was cut short.
+    fn stopped(path: &Path, args: &LinArgs, exit: Exit, why: &str) -> FileReport {
+        let unknown = json!({ "why": why, "prefix": [] });
+        FileReport {
+            exit,
+            verdict: Ok(format!("? not decided: {why}")),
+            details: String::new(),
+            json: json!({ "verdict": "unknown", "unknown": unknown, "file": path.display().to_string() }),
+            notes: args.html.iter().map(|page| format!("{} was not written", page.display())).collect(),
+            is_guessed: false,
+            only_client: None,
+            has_page: false,
+        }
+    }
 }
 
 /// One file and its result.
@@ -145,35 +165,75 @@ enum CheckedHistory {
     Operations(operations::Judgement),
     /// Transactions on lists or registers.
     Transactions(transactions::Judgement),
-    /// The check went beyond a limit.
-    Stopped(Stop),
 }
 
 /// Checks the files one after the other, since each check uses all cores. Text output is printed as soon as a
 /// file is done.
-fn check_files(args: &LinArgs) -> Vec<FileResult> {
+fn check_files(args: &LinArgs) -> io::Result<Vec<FileReport>> {
     let template = "{bar:30} {pos} of {len} histories, {msg}, eta {eta}";
     let bar =
         if args.json { ProgressBar::hidden() } else { progress_bar(Some(args.files.len() as u64), template) };
-    let mut watchdog = Watchdog::new(args);
-    let one = |path: &PathBuf| {
+
+    let mut worker = Worker::start(0)?;
+    let mut reports = Vec::new();
+    for (index, path) in args.files.iter().enumerate() {
         bar.set_message(path.display().to_string());
-        let options = bounds(args);
-        watchdog.begin_file();
-        let mut result = FileResult::of(path, args, &options, &mut watchdog);
+        if worker.has_ended {
+            drop(worker);
+            worker = Worker::start(index)?;
+        }
+
+        let mut report = worker.verdict(args, index);
         if args.json {
-            // The text is not needed, but the call stores the verdicts on weaker models for the JSON.
-            result.hints_and_weaker_models(args, &options, &mut watchdog);
+            report = worker.with_hints(args, report);
         } else {
             // The bar would be drawn into a line that is not finished.
-            bar.suspend(|| result.print_verdict(args, &options, &mut watchdog));
+            report = bar.suspend(|| print_report(path, report, |report| worker.with_hints(args, report)));
         }
+        reports.push(report);
         bar.inc(1);
-        result
-    };
-    let result = args.files.iter().map(one).collect();
+    }
     bar.finish_and_clear();
-    result
+    Ok(reports)
+}
+
+/// Prints the verdict at once, and the rest of the report when `with_hints` has completed it.
+fn print_report(
+    path: &Path,
+    report: FileReport,
+    with_hints: impl FnOnce(FileReport) -> FileReport,
+) -> FileReport {
+    match &report.verdict {
+        // The path comes first, so that editors recognise it in a list of messages.
+        Ok(text) => print!("{}: {text}", path.display()),
+        Err(refusal) => eprintln!("error: {}: {refusal}", path.display()),
+    }
+    // An error is ignored here: if stdout cannot be written, printing the rest of the line fails, too, and
+    // reports it.
+    let _ = stdout().flush();
+
+    let report = with_hints(report);
+    if report.verdict.is_ok() {
+        println!("{}", report.details);
+    }
+    report
+}
+
+/// Checks a file. `on_verdict` gets the report before the search for a hint and for weaker models, so that
+/// the user does not wait for these.
+fn check_and_report(path: &Path, args: &LinArgs, on_verdict: impl FnOnce(FileReport)) -> FileReport {
+    let options = bounds(args);
+    let mut notes = Notes::default();
+    let judgement =
+        check_file(path, args, &options, &mut notes).map_err(|refusal| refusal.without_passed_flags(args));
+    let mut result = FileResult { path: path.to_owned(), judgement, notes };
+    on_verdict(result.report(args, ""));
+
+    let hints = match &mut result.judgement {
+        Ok(CheckedHistory::Operations(found)) => found.hints_and_weaker_models(args, &options),
+        _ => String::new(),
+    };
+    result.report(args, &hints)
 }
 
 /// Returns the limits for one file. The timeout starts now, and covers parsing, the verdict, the explanation
@@ -195,7 +255,8 @@ fn check_file(
     let mut text = input::read(path)?;
     notes.skipped = reading::skip(&mut text, &args.skip);
     // The text stays in memory, and the parsed history takes about as much again.
-    let options = &options.clone().holding(2 * text.len());
+    let held = if args.memory.is_some() { 2 * text.len() } else { 0 };
+    let options = &options.clone().holding(held);
 
     let result = check_text(path, &text, args, options, notes);
     if matches!(result, Err(Refusal::Malformed(_)))
@@ -301,66 +362,62 @@ fn check_transactions(
 }
 
 impl FileResult {
-    fn of(path: &Path, args: &LinArgs, options: &Options, watchdog: &mut Watchdog) -> Self {
-        let (own_path, args, options) = (path.to_owned(), args.clone(), options.clone());
-        let checked = watchdog.run(move || {
-            let mut notes = Notes::default();
-            let judgement = check_file(&own_path, &args, &options, &mut notes);
-            (judgement.map_err(|refusal| refusal.without_passed_flags(&args)), notes)
-        });
+    fn report(&self, args: &LinArgs, hints: &str) -> FileReport {
+        let (verdict, operations) = match &self.judgement {
+            Err(refusal) => (Err(refusal.to_string()), None),
+            Ok(CheckedHistory::Transactions(found)) => (Ok(found.text()), None),
+            Ok(CheckedHistory::Operations(found)) => (Ok(found.text()), Some(found)),
+        };
 
-        let (judgement, notes) =
-            checked.unwrap_or_else(|stop| (Ok(CheckedHistory::Stopped(stop)), Notes::default()));
-        FileResult { path: path.to_owned(), judgement, notes }
+        let mut details = hints.to_owned();
+        for line in operations.iter().flat_map(|found| &found.detail_lines) {
+            details += &format!("\n{line}");
+        }
+        if let Some(tally) = self.tally().filter(|tally| !tally.is_empty()) {
+            // A plain pass stays at one line for each file, which scripts rely on.
+            let is_plain =
+                self.exit() == Exit::Holds && verdict.as_ref().is_ok_and(|text| !text.contains('\n'));
+            details += if is_plain { "; " } else { "\n  " };
+            details += &outcomes::text(tally);
+        }
+
+        FileReport {
+            exit: self.exit(),
+            verdict,
+            details,
+            json: if args.json { self.json() } else { Value::Null },
+            notes: self.notes(),
+            is_guessed: self.notes.is_guessed,
+            only_client: operations.and_then(|found| found.only_client.clone()),
+            has_page: operations.is_some_and(|found| found.has_page()),
+        }
     }
 
-    /// Prints the verdict, and only then looks for a hint and for weaker models, so that the user does not
-    /// wait for these.
-    fn print_verdict(&mut self, args: &LinArgs, options: &Options, watchdog: &mut Watchdog) {
-        let path = self.path.display();
-        let text = match &self.judgement {
-            Err(refusal) => {
-                eprintln!("error: {path}: {refusal}");
-                return;
-            }
-            Ok(CheckedHistory::Transactions(found)) => found.text(),
-            Ok(CheckedHistory::Operations(found)) => found.text(),
-            Ok(CheckedHistory::Stopped(stop)) => format!("? not decided: {stop}"),
-        };
-        // The path comes first, so that editors recognise it in a list of messages.
-        print!("{path}: {text}");
-        // An error is ignored here: if stdout cannot be written, printing the rest of the line fails, too,
-        // and reports it.
-        let _ = stdout().flush();
-        print!("{}", self.hints_and_weaker_models(args, options, watchdog));
-        if let Ok(CheckedHistory::Operations(found)) = &self.judgement {
-            found.detail_lines.iter().for_each(|line| print!("\n{line}"));
+    fn notes(&self) -> Vec<String> {
+        let Notes { unread_columns, skipped, .. } = &self.notes;
+        let mut notes = Vec::new();
+        if *skipped > 0 {
+            notes.push(format!("--skip left out {}", styles::count(*skipped as u64, "line")));
         }
-        // A plain pass stays at one line for each file, which scripts rely on.
-        let separator = if self.exit() == Exit::Holds && !text.contains('\n') { "; " } else { "\n  " };
-        match self.tally().filter(|tally| !tally.is_empty()) {
-            Some(tally) => println!("{separator}{}", outcomes::text(tally)),
-            None => println!(),
+        if !unread_columns.is_empty() && !matches!(self.judgement, Err(Refusal::MayBeKey(_))) {
+            let columns = unread_columns.join(", ");
+            notes.push(format!(
+                "these columns were ignored: {columns}; if one matters, pass --key NAME or --column NAME=ROLE"
+            ));
         }
+
+        match &self.judgement {
+            Ok(CheckedHistory::Operations(found)) => notes.extend_from_slice(&found.remarks),
+            Ok(CheckedHistory::Transactions(found)) => notes.extend_from_slice(&found.remarks),
+            Err(_) => {}
+        }
+        notes
     }
 
     fn tally(&self) -> Option<&Tally> {
         match self.judgement.as_ref().ok()? {
             CheckedHistory::Operations(found) => Some(&found.tally),
             CheckedHistory::Transactions(found) => Some(&found.tally),
-            CheckedHistory::Stopped(_) => None,
-        }
-    }
-
-    fn hints_and_weaker_models(
-        &mut self,
-        args: &LinArgs,
-        options: &Options,
-        watchdog: &mut Watchdog,
-    ) -> String {
-        match &mut self.judgement {
-            Ok(CheckedHistory::Operations(found)) => found.hints_and_weaker_models(args, options, watchdog),
-            _ => String::new(),
         }
     }
 
@@ -370,9 +427,6 @@ impl FileResult {
             Err(refusal) => json!({ "verdict": "refused", "error": refusal.to_string() }),
             Ok(CheckedHistory::Transactions(found)) => found.json(),
             Ok(CheckedHistory::Operations(found)) => found.json(),
-            Ok(CheckedHistory::Stopped(stop)) => {
-                json!({ "verdict": "unknown", "unknown": { "why": stop.to_string(), "prefix": [] } })
-            }
         };
         if let Some(tally) = self.tally() {
             members["outcomes"] = outcomes::json(tally);
@@ -386,19 +440,15 @@ impl FileResult {
             Err(refusal) => refusal.exit(),
             Ok(CheckedHistory::Transactions(found)) => found.exit(),
             Ok(CheckedHistory::Operations(found)) => found.exit(),
-            Ok(CheckedHistory::Stopped(_)) => Exit::Inconclusive,
         }
     }
 }
 
-/// Returns the results as one JSON document. Operations are numbered from 0 in the order of the file.
-fn json(result: &[FileResult]) -> Value {
-    json!({ "schema": "synod.lin/1", "files": result.iter().map(FileResult::json).collect::<Vec<_>>() })
-}
-
-/// Returns the worst exit code: a violation, then a file that could not be checked, then an undecided one.
-fn exit(result: &[FileResult]) -> Exit {
-    let worst_first = [Exit::Violated, Exit::Usage, Exit::Environment, Exit::Inconclusive];
-    let exits: Vec<Exit> = result.iter().map(FileResult::exit).collect();
-    worst_first.into_iter().find(|exit| exits.contains(exit)).unwrap_or(Exit::Holds)
+/// Returns the worst exit code: a bug, a violation, then a file that could not be checked, then an undecided one.
+fn exit(reports: &[FileReport]) -> Exit {
+    let worst_first = [Exit::Internal, Exit::Violated, Exit::Usage, Exit::Environment, Exit::Inconclusive];
+    worst_first
+        .into_iter()
+        .find(|exit| reports.iter().any(|report| report.exit == *exit))
+        .unwrap_or(Exit::Holds)
 }

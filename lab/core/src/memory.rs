@@ -17,14 +17,6 @@ pub fn default_limit(gib: u64) -> usize {
     usize::try_from(limit).unwrap_or(usize::MAX)
 }
 
-/// Returns the resident memory at which a program should give up, before an allocation fails or the system
-/// ends it.
-#[doc(hidden)]
-pub fn ceiling() -> usize {
-    let tightest = tightest(|path| fs::read_to_string(path).unwrap_or_default());
-    tightest.and_then(|bytes| usize::try_from(bytes / 4 * 3).ok()).unwrap_or(usize::MAX)
-}
-
 /// Watches the resident memory of the process during a model check, whose states hold users' types of unknown
 /// size.
 #[derive(Debug)]

@@ -129,8 +129,8 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "D", value_parser = time_limit, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
 
-    /// Memory limit for a history and its check, such as 512MB [default: 8GiB, but on Linux at most a third
-    /// of what the machine, the container and ulimit allow]
+    /// Memory limit for a history and its check, such as 512MB [default: 8GiB for a search, but on Linux at
+    /// most a third of what the machine, the container and ulimit allow]
     #[arg(long, value_name = "B", value_parser = bytes)]
     pub memory: Option<usize>,
 

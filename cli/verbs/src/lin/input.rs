@@ -14,13 +14,14 @@ use super::refusal::Refusal;
 pub(super) fn read(path: &Path) -> Result<String, Refusal> {
     let mut bytes = Vec::new();
     if path == Path::new("-") {
-        io::stdin().read_to_end(&mut bytes).map_err(Refusal::Unreadable)?;
+        io::stdin().read_to_end(&mut bytes).map_err(unreadable)?;
     } else {
-        bytes = fs::read(path).map_err(Refusal::Unreadable)?;
+        bytes = fs::read(path).map_err(unreadable)?;
     }
     if bytes.starts_with(&[0x1F, 0x8B]) {
-        bytes = unzipped(&bytes).map_err(|error| {
-            Refusal::NoText(format!("it is gzipped, and damaged: {error}; make it again"))
+        bytes = unzipped(&bytes).map_err(|error| match error.kind() {
+            io::ErrorKind::OutOfMemory => Refusal::TooLarge,
+            _ => Refusal::NoText(format!("it is gzipped, and damaged: {error}; make it again")),
         })?;
     }
     let has = |name: &[u8]| bytes.windows(name.len()).take(HEAD).any(|part| part == name);
@@ -52,6 +53,10 @@ const HEAD: usize = 10_000;
 
 const PACKED: [(&[u8], &str); 4] =
     [(b"PK\x03\x04", "zip"), (b"BZh", "bzip2"), (b"\xFD7zXZ", "xz"), (b"\x28\xB5\x2F\xFD", "zstd")];
+
+fn unreadable(error: io::Error) -> Refusal {
+    if error.kind() == io::ErrorKind::OutOfMemory { Refusal::TooLarge } else { Refusal::Unreadable(error) }
+}
 
 fn unzipped(bytes: &[u8]) -> io::Result<Vec<u8>> {
     let mut unzipped = Vec::new();

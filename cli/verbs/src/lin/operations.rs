@@ -18,7 +18,6 @@ use super::{
     outcomes, reading,
     refusal::Refusal,
     responses,
-    watchdog::Watchdog,
 };
 use crate::{args::LinArgs, exit::Exit};
 
@@ -157,32 +156,16 @@ impl Judgement {
     /// Returns the rest of the verdict's line, if the history is not linearizable: a hint, and which weaker
     /// models it keeps, unless the user named one model. Both share the time that the verdict left, and the
     /// hint comes first because it may undo the verdict.
-    pub(super) fn hints_and_weaker_models(
-        &mut self,
-        args: &LinArgs,
-        options: &Options,
-        watchdog: &mut Watchdog,
-    ) -> String {
+    pub(super) fn hints_and_weaker_models(&mut self, args: &LinArgs, options: &Options) -> String {
         let Some(history) = self.history.take() else { return String::new() };
         let OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), weaker) =
             &mut self.finding
         else {
             return String::new();
         };
-
-        let (violation, options) = (violation.clone(), options.clone());
-        let has_initial = args.initial.is_some();
-        let wants_weaker = args.consistency.is_none() && !args.no_clients;
-        let found = watchdog.run(move || {
-            let hint = hints::of(&history, &violation, has_initial, &options);
-            (hint, wants_weaker.then(|| Weaker::of(&history, &options)))
-        });
-
-        // The verdict stands without the hint.
-        let (hint, found) = found.unwrap_or_default();
-        let mut text = hint.unwrap_or_default();
-        *weaker = found;
-        if let Some(weaker) = weaker {
+        let mut text = hints::of(&history, violation, args.initial.is_some(), options).unwrap_or_default();
+        if args.consistency.is_none() && !args.no_clients {
+            let weaker = weaker.insert(Weaker::of(&history, options));
             text += &weaker.kept();
             self.detail_lines.extend(weaker.lines());
         }

@@ -15,6 +15,8 @@ use crate::{args::LinArgs, exit::Exit};
 pub(crate) enum Refusal {
     #[error("cannot be read: {0}; check that it exists and is a file")]
     Unreadable(io::Error),
+    #[error("it does not fit into the memory that is available; allow more, or try a shorter history")]
+    TooLarge,
     /// The file is not text.
     #[error("{0}")]
     NoText(String),
@@ -140,7 +142,7 @@ impl Refusal {
 
     pub(super) fn exit(&self) -> Exit {
         match self {
-            Refusal::Unreadable(_) | Refusal::NoPage(..) => Exit::Environment,
+            Refusal::Unreadable(_) | Refusal::TooLarge | Refusal::NoPage(..) => Exit::Environment,
             _ => Exit::Usage,
         }
     }
