@@ -67,3 +67,20 @@ fn a_cycle_of_registers_is_found_behind_a_long_chain() {
         report.anomalies.iter().map(|anomaly| (anomaly.cycle.len(), anomaly.is_shortest)).collect();
     assert_eq!(found, [(3, true)]);
 }
+
+/// Many returns lie between the write and the stale read, and must not make that cycle look long.
+#[test]
+fn a_step_in_real_time_counts_once() {
+    let mut transactions = vec![
+        Transaction::called(0, 0, [Operation::append(0, 1), Operation::append(1, 1)]).committed(10),
+        Transaction::called(1, 1, [Operation::read(1, [1])]).committed(300),
+        Transaction::called(2, 400, [Operation::read(0, [])]).committed(410),
+    ];
+    for number in 10..25 {
+        let write = Transaction::called(number as u64, 4, [Operation::append(number, 1)]);
+        transactions.push(write.committed(10 * number as u64));
+    }
+
+    let report = check(&TransactionHistory::of_registers(transactions).expect("a history"));
+    assert_eq!(Vec::from_iter(report.anomalies.iter().map(|anomaly| anomaly.cycle.len())), [2]);
+}

@@ -448,20 +448,24 @@ impl<'a> Precedence<'a> {
     /// edge by which it has reached each node, and so has one for `start` if there is such a cycle.
     fn search(&self, start: u32, bound: usize, components: &Components) -> FastMap<u32, (u32, Arc)> {
         let mut reached_by = FastMap::default();
-        let mut queue = VecDeque::from([(start, 0)]);
-        while let Some((node, length)) = queue.pop_front() {
-            for &arc in &self.arcs[node as usize] {
-                let length = length + usize::from(arc.kind != Kinds::FREE);
-                let leads_back = arc.to == start || components.joins((start, false), (arc.to, false));
-                if length >= bound || !leads_back || reached_by.contains_key(&arc.to) {
-                    continue;
-                }
+        let mut queue = VecDeque::from_iter(self.arcs[start as usize].iter().map(|arc| (start, *arc, 1)));
+        while let Some((from, arc, length)) = queue.pop_front() {
+            let leads_back = arc.to == start || components.joins((start, false), (arc.to, false));
+            if length >= bound || !leads_back || reached_by.contains_key(&arc.to) {
+                continue;
+            }
+            reached_by.insert(arc.to, (from, arc));
+            if arc.to == start {
+                break;
+            }
 
-                reached_by.insert(arc.to, (node, arc));
-                if arc.to == start {
-                    return reached_by;
+            // An edge out of a junction adds no transaction to the path, so it goes to the front of the queue.
+            for &next in &self.arcs[arc.to as usize] {
+                if next.kind == Kinds::FREE {
+                    queue.push_front((arc.to, next, length));
+                } else {
+                    queue.push_back((arc.to, next, length + 1));
                 }
-                queue.push_back((arc.to, length));
             }
         }
         reached_by
