@@ -57,8 +57,9 @@ LectureBounds ==
 \* Each decision rests on votes that a majority took in one ballot. Votes of different ballots do not add up.
 HasMajority(r, v) == \E b \in Ballots : 2 * Cardinality({a \in Acceptor : Taken(b, r, v, a) \in msgs}) > Cardinality(Acceptor)
 
+\* A participant's own no suffices for an abort, because no ballot can then choose its yes.
 DecisionsHaveMajorities == /\ [type |-> "Commit"] \in msgs => \A r \in RM : HasMajority(r, "prepared")
-                           /\ [type |-> "Abort"] \in msgs => \E r \in RM : HasMajority(r, "aborted")
+                           /\ [type |-> "Abort"] \in msgs => \E r \in RM : HasMajority(r, "aborted") \/ Proposal(0, r, "aborted") \in msgs
 
 \* Half of the acceptors are no quorum. Three acceptors cannot show that, so this asks the spec about four, in the initial state.
 Four == INSTANCE PaxosCommit WITH Acceptor <- 1..4

@@ -165,9 +165,12 @@ fn start(world: &Rc<RefCell<World>>, folder: &TempDir, databases: [&'static str;
         let participants = [&RESOURCES[..], &RESOURCES, &RESOURCES[..1], &RESOURCES[1..]][below(4) as usize];
         world.borrow_mut().participants = participants.to_vec();
         let work: Vec<_> = participants.iter().map(|name| (name, below(8) > 0)).collect();
+        let begun = world.borrow().numbers.len();
         match coordinator.execute(work) {
             Ok(Outcome::Committed(_)) => log("Answers", json!(["commit"])),
             Ok(_) => log("Answers", json!(["abort"])),
+            // An error tells the caller that the transaction has aborted, if it began at all.
+            Err(_) if world.borrow().numbers.len() > begun => log("Answers", json!(["abort"])),
             Err(_) => {}
         }
     }
