@@ -66,6 +66,7 @@ pub use reach::Reach;
 mod module;
 pub use module::{Module, Options};
 mod pluscal;
+mod toolbox;
 
 mod report;
 pub use report::{ActionCall, Behaviour, NoVerdict, Partial, PropertyVerdict, Report, Status};

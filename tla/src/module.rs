@@ -9,7 +9,7 @@ use std::{
 use crate::{
     Engine, NoVerdict, Partial, Report, Status, TlaError, Verdict, Violation, cfg, checker,
     eval::Limit,
-    pluscal, report,
+    pluscal, report, toolbox,
     translate::{Purpose, imports, translate},
 };
 
@@ -171,8 +171,7 @@ impl Module {
     /// # Errors
     /// This fails in the same cases as [`check`](Self::check).
     pub fn check_or_explain(&self, options: &Options) -> Result<Report, Box<NoVerdict>> {
-        let checks_deadlock =
-            options.checks_deadlock && cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
+        let checks_deadlock = options.checks_deadlock && self.deadlock_setting().unwrap_or(true);
         self.run_and_complete_report(checks_deadlock, || {
             checker::check_module(self, checks_deadlock, options)
         })
@@ -181,10 +180,7 @@ impl Module {
     /// Returns the partial results after [`check`](Self::check) ended with this error. Only
     /// [`check_or_explain`](Self::check_or_explain) also has the path to it.
     pub fn known_after(&self, error: &TlaError) -> Partial {
-        self.partial_results(
-            self.cfg_text().ok().and_then(|it| cfg::checks_deadlock(&it)).unwrap_or(true),
-            error,
-        )
+        self.partial_results(self.deadlock_setting().unwrap_or(true), error)
     }
 
     /// An error has no room for what the translation found, so the module is translated again.
@@ -273,7 +269,13 @@ impl Module {
             report.warnings.extend(model.warnings);
         }
         report.warnings.extend(warnings);
+        report.warnings.extend(toolbox::outdated_copies(&self.tla));
         Ok(report)
+    }
+
+    /// Returns whether to look for deadlocks, if the cfg or the Toolbox's settings say so.
+    pub(crate) fn deadlock_setting(&self) -> Option<bool> {
+        cfg::checks_deadlock(&self.cfg_text().ok()?).or_else(|| toolbox::checks_deadlock(&self.cfg))
     }
 
     pub(crate) fn cfg_text(&self) -> Result<String, TlaError> {

@@ -126,7 +126,7 @@ impl Mutation {
             if cfg::checked_properties(&text).next().is_none() {
                 return Err(refuse("it names no INVARIANT or PROPERTY that could catch a mutant".into()));
             }
-            let checks_deadlock = options.checks_deadlock && cfg::checks_deadlock(&text).unwrap_or(deadlocks);
+            let checks_deadlock = options.checks_deadlock && module.deadlock_setting().unwrap_or(deadlocks);
             let progress = options.progress.map(|(after, on_progress)| (after, on_progress, name));
             let limits = Limits { progress, ..Limits::of_memory(memory) };
             let checked = with_a_deep_stack(&module.tla, || {

@@ -9,7 +9,7 @@ mod print;
 
 use std::path::Path;
 
-use crate::{TlaError, module::texts_from};
+use crate::{TlaError, module::texts_from, tlc};
 use print::Printer;
 
 /// Returns a warning for each algorithm in a module, or in one that it extends or instantiates. An algorithm
@@ -23,8 +23,10 @@ pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
         if start_of_algorithm(&text).is_none() {
             continue;
         }
+        let jar = tlc::jar().unwrap_or_else(|_| "tla2tools.jar".into());
         let translate = format!(
-            "`java -cp tla2tools.jar pcal.trans -nocfg {}`",
+            "`java -cp {} pcal.trans -nocfg {}`",
+            synod_cli_shell::quote(&jar.to_string_lossy()),
             synod_cli_shell::quote(&file.to_string_lossy())
         );
         // A module may keep an algorithm as a comment on a spec that was written by hand.

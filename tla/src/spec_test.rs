@@ -196,7 +196,7 @@ impl SpecTest {
         })
     }
 
-    /// Sets the engine's options for [`simulate`](Self::simulate), which keeps to their time limit.
+    /// Sets the engine's options, such as its time limit.
     #[doc(hidden)]
     #[must_use]
     pub fn options(self, options: Options) -> Self {

@@ -219,7 +219,7 @@ fn jvm_options(is_large: bool) -> &'static [&'static str] {
     }
 }
 
-fn jar() -> Result<PathBuf, TlaError> {
+pub(crate) fn jar() -> Result<PathBuf, TlaError> {
     let jar: OsString = env::var_os(JAR_VARIABLE)
         .filter(|jar| !jar.is_empty())
         .ok_or_else(|| TlaError::NoTlc { why: format!("{JAR_VARIABLE} is not set") })?;

@@ -172,7 +172,9 @@ fn a_pluscal_algorithm_needs_a_translation_and_only_that_is_checked() {
         let text =
             format!("---- MODULE A ----\n(* --algorithm A begin skip; end algorithm *)\n{translation}====\n");
         write_file(&dir, "A.tla", text);
-        messages.push(stderr_of(&dir, "spec A.tla", code));
+        let output = crate::program(&dir, "spec A.tla").env("TLA2TOOLS_JAR", "").output();
+        assert_eq!(output.status.code(), Some(code));
+        messages.push(stderr(&output));
     }
     assert_snapshot!(messages.concat(), @"
     error: A.tla: its PlusCal algorithm has no translation; run `java -cp tla2tools.jar pcal.trans -nocfg A.tla`

@@ -103,6 +103,25 @@ fn the_deadlock_flag_of_tlc_turns_the_check_off() {
 }
 
 #[test]
+fn a_saved_model_of_the_toolbox_has_its_own_settings_and_its_own_copy() {
+    let spec = "VARIABLE x\nInit == x = 0\nNext == x = 0 /\\ x' = 1\nInv == x = x";
+    let dir = model("spec-toolbox", &[("M", spec)], "");
+    let saved = dir.join("M.toolbox/Model_1");
+    fs::create_dir_all(&saved).expect("a folder can be made");
+    fs::copy(dir.join("M.tla"), saved.join("M.tla")).expect("it can be copied");
+    write_file(&saved, "MC.tla", "---- MODULE MC ----\nEXTENDS M\n====\n");
+    write_file(&saved, "MC.cfg", "INIT Init NEXT Next INVARIANT Inv");
+    exits(&saved, "spec MC.tla", 1);
+
+    let setting = r#"<booleanAttribute key="modelCorrectnessCheckDeadlock" value="false"/>"#;
+    write_file(&dir, "M.toolbox/M___Model_1.launch", setting);
+    assert_eq!(stderr(&exits(&saved, "spec MC.tla", 0)), "");
+
+    write_file(&dir, "M.tla", "---- MODULE M ----\nVARIABLE y\n====\n");
+    has(&stderr(&exits(&dir, "spec M.toolbox/Model_1/MC.tla", 0)), "M.tla differs from it");
+}
+
+#[test]
 fn an_option_without_an_effect_is_named() {
     let dir = model("spec-unused", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known");
     for option in ["--up-to ci", "--only Next", "--action Next"] {
@@ -210,8 +229,8 @@ Next == x' = (x % 2) + 1
 \* END TRANSLATION";
     for between in ["EXTENDS Naturals,\n  Count", "EXTENDS Naturals\nVARIABLE x\nINSTANCE Count"] {
         let modules = [("Count", count), ("Between", between), ("MC", "EXTENDS Between\nSmall == x < 3")];
-        let output =
-            synod(&model("spec-stale", &modules, "INIT Init NEXT Next INVARIANT Small"), "spec MC.tla");
+        let dir = model("spec-stale", &modules, "INIT Init NEXT Next INVARIANT Small");
+        let output = program(&dir, "spec MC.tla").env("TLA2TOOLS_JAR", "").output();
         insta::allow_duplicates! {
             assert_snapshot!(stderr(&output), @"warning: the TLA+ of Count.tla was checked, and not the PlusCal algorithm; after each edit of that, run `java -cp tla2tools.jar pcal.trans -nocfg Count.tla`");
         }

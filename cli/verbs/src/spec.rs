@@ -158,11 +158,17 @@ pub(crate) struct SpecArgs {
     pub json: bool,
 }
 
-/// Gives TLC's `-deadlock` its name here, since a flag with one dash has only one letter.
+/// Gives the usual flags of TLC their names here, since a flag with one dash has only one letter.
 pub(crate) fn translate_options(mut arguments: Vec<OsString>) -> Vec<OsString> {
-    if arguments.get(1).is_some_and(|verb| verb == "spec") {
-        for word in arguments.iter_mut().filter(|word| *word == "-deadlock") {
-            *word = "--no-deadlock".into();
+    const NAMES: [(&str, &str); 3] =
+        [("-deadlock", "--no-deadlock"), ("-config", "--cfg"), ("-workers", "--jobs")];
+    if arguments.get(1).is_none_or(|verb| verb != "spec") {
+        return arguments;
+    }
+
+    for word in &mut arguments {
+        if let Some((_, own)) = NAMES.iter().find(|(of_tlc, _)| word == of_tlc) {
+            *word = own.into();
         }
     }
     arguments

@@ -82,7 +82,11 @@ impl<'a> Graph<'a> {
         };
         let cfg = module.cfg.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let progress = test.options.progress.map(|(after, on_progress)| (after, on_progress, cfg.clone()));
-        let budget = Budget::new(Limits { progress, ..Limits::of_memory(test.options.memory) });
+        let budget = Budget::new(Limits {
+            progress,
+            time: test.options.timeout,
+            ..Limits::of_memory(test.options.memory)
+        });
         let mut evaluator = Evaluator::new(model, budget.clone());
         let mut compile_all = |all: &NamedFormulas| {
             all.iter().map(|(_, formula)| evaluator.compile(|it| it.compile_predicate(formula))).collect()

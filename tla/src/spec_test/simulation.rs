@@ -13,7 +13,7 @@ use super::{
     walk::{AllowedEdges, Deviation, Halt, MatchingEdges, ROOT, SystemUnderTest, Walk},
 };
 use crate::{
-    Module, NoVerdict, PropertyVerdict, Report, Status, TlaError, Violation, cfg, checker,
+    Module, NoVerdict, PropertyVerdict, Report, Status, TlaError, Violation, checker,
     eval::{Budget, Evaluator, Limits, State, note_printed},
     pluscal, report,
     search::{Cause, Failed, Formulas, check_assumptions},
@@ -57,12 +57,15 @@ impl SpecTest {
     pub fn simulate(&self) -> Result<Simulation, Box<NoVerdict>> {
         let module = Module::find(&self.tla, self.cfg.as_deref())?;
         let cfg = module.cfg_text()?;
-        let checks_deadlock = self.options.checks_deadlock && cfg::checks_deadlock(&cfg).unwrap_or(true);
+        let checks_deadlock = self.options.checks_deadlock && module.deadlock_setting().unwrap_or(true);
         let pluscal_warnings = pluscal::warnings(&module.tla)?;
 
         with_a_deep_stack(&module.tla, || {
             let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
-            let mut evaluator = Evaluator::new(&model, Budget::new(Limits::of_memory(self.options.memory)));
+            let mut evaluator = Evaluator::new(
+                &model,
+                Budget::new(Limits { time: self.options.timeout, ..Limits::of_memory(self.options.memory) }),
+            );
             let formulas = Formulas::new(&mut evaluator);
             let warnings = [checker::warnings(&model), pluscal_warnings].concat();
             let mut simulation = Simulation { warnings, ..Simulation::default() };
@@ -116,6 +119,7 @@ impl SpecTest {
 
         while simulation.steps < self.max_steps && progress.0.elapsed() < self.options.timeout {
             let store = Store::new();
+            quiet.options.timeout = self.options.timeout.saturating_sub(progress.0.elapsed());
             let mut graph = Graph::new(model, &store, module, &quiet).map_err(spec_error)?;
             graph.evaluator.machine.walk_seed = Some(self.walk_seed(simulation.walks + 1));
             let formulas = Formulas::new(&mut graph.evaluator);
@@ -139,7 +143,10 @@ impl SpecTest {
                 path.extend(checker.path.pop());
                 return Ok(Some(Found { cause, at: &model.at, path }));
             }
-            if let Err(Halt::Error(error)) = walked {
+            // At the time limit, the walks so far are the result.
+            if let Err(Halt::Error(error)) = walked
+                && progress.0.elapsed() < self.options.timeout
+            {
                 return Err(spec_error(error));
             }
         }

@@ -331,9 +331,7 @@ pub(crate) fn complain(error: &TlaError) -> Exit {
         }
         TlaError::LimitReached { limit: "memory for liveness", .. } => eprintln!("{remedy}"),
         TlaError::LimitReached { limit: "time", .. } => {
-            eprintln!(
-                "  try a longer --timeout, or smaller constants; --simulate looks deeper in the same time"
-            );
+            eprintln!("  try a longer --timeout, or smaller constants");
         }
         _ => {}
     }

@@ -24,8 +24,8 @@ pub(super) struct Listing<'a> {
     /// The width of the column of names.
     width: usize,
     is_edited: bool,
-    /// Whether the edit has broken a property, whose counterexample is then the only one to be printed.
-    has_violation: bool,
+    /// The first property that the edit has broken, with its model. Only this counterexample is printed.
+    violation: Option<String>,
     held_back: Vec<(Checked<'a>, Duration)>,
     last_progress: Instant,
     /// A mistake in a module gives the same error in each of its models, which is printed once.
@@ -40,7 +40,7 @@ impl<'a> Listing<'a> {
             models: models.len(),
             width: models.iter().map(|model| model.cfg.len()).max().unwrap_or_default(),
             is_edited,
-            has_violation: false,
+            violation: None,
             held_back: Vec::new(),
             last_progress: Instant::now(),
             errors: Vec::new(),
@@ -49,36 +49,46 @@ impl<'a> Listing<'a> {
 
     pub(super) fn add(&mut self, checked: Checked<'a>, took: Duration) {
         let report = match &checked.report {
-            Ok(report) if self.is_edited && !self.has_violation => report,
+            Ok(report) if self.is_edited && self.violation.is_none() => report,
             _ => return self.print(&checked, took),
         };
 
-        if checked.model.breaks.is_some() || report.outcome.verdict == Verdict::Holds {
+        let (None, Verdict::Violated(violation)) = (&checked.model.breaks, &report.outcome.verdict) else {
             self.held_back.push((checked, took));
             if self.last_progress.elapsed() > BETWEEN_PROGRESS {
                 eprintln!("progress: no violation in {} of {} models", self.held_back.len(), self.models);
                 self.last_progress = Instant::now();
             }
             return;
-        }
+        };
 
         self.print(&checked, took);
-        self.has_violation = true;
+        self.violation = Some(format!("{violation} in {}", checked.model.cfg));
         if self.models > 1 && !self.shows_details() {
             println!("\nThe other models follow. --cfg NAME prints the counterexample of one.");
         }
-        self.finish();
+        self.print_held_back();
     }
 
-    /// Prints the results that were held back.
+    /// Ends the list. A long one repeats its violation, which has scrolled away by then.
     pub(super) fn finish(&mut self) {
+        self.print_held_back();
+        if let Some(violation) = &self.violation
+            && !self.shows_details()
+            && self.models > 1
+        {
+            println!("\nVIOLATED: {violation}; its counterexample is at the top");
+        }
+    }
+
+    fn print_held_back(&mut self) {
         for (checked, took) in std::mem::take(&mut self.held_back) {
             self.print(&checked, took);
         }
     }
 
     fn shows_details(&self) -> bool {
-        !self.has_violation || self.args.counterexample || !self.args.cfg.is_empty()
+        self.violation.is_none() || self.args.counterexample || !self.args.cfg.is_empty()
     }
 
     fn print(&mut self, checked: &Checked<'_>, took: Duration) {

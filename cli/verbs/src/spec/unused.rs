@@ -12,7 +12,6 @@ pub(super) fn warn(args: &SpecArgs, has_file: bool) {
     let only_writes = has_traces && !args.counterexample;
     let is_tlc = args.engine.as_deref() == Some("tlc");
 
-    let checks_nothing = "--traces checks no property, and ends at --max-steps";
     let options = [
         ("--up-to", args.up_to.is_some() && has_file, "a .tla file is checked with one cfg"),
         ("--up-to", args.up_to.is_some() && !has_file && !args.cfg.is_empty(), "--cfg names the models"),
@@ -27,8 +26,7 @@ pub(super) fn warn(args: &SpecArgs, has_file: bool) {
             args.jobs.is_some_and(|jobs| jobs > 1) && (only_writes || args.simulate),
             "walks use one thread",
         ),
-        ("--timeout", args.timeout.is_some() && only_writes, checks_nothing),
-        ("--no-deadlock", args.no_deadlock && only_writes, checks_nothing),
+        ("--no-deadlock", args.no_deadlock && only_writes, "--traces checks no property"),
         ("--only", !args.only.is_empty() && !args.mutate, "it belongs to --mutate"),
         ("--action", !args.action.is_empty() && !has_traces, "it belongs to --traces"),
     ];
