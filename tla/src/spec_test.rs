@@ -198,7 +198,6 @@ impl SpecTest {
 
     /// Sets the engine's options, such as its time limit.
     #[doc(hidden)]
-    #[must_use]
     pub fn options(self, options: Options) -> Self {
         SpecTest { options, ..self }
     }
