@@ -25,7 +25,7 @@ pub(super) struct Row<'a> {
     pub(super) line: usize,
     pub(super) header: &'a Header,
     pub(super) legend: &'a Legend,
-    pub(super) record: Record,
+    pub(super) record: &'a mut Record,
     pub(super) function: Function,
     pub(super) values: Values,
     /// The column with the results of reads.
@@ -49,12 +49,16 @@ impl<'a> Row<'a> {
     pub(super) fn all(
         header: &'a Header,
         legend: &'a Legend,
-        records: Vec<Record>,
+        records: &'a mut [Record],
     ) -> Result<Vec<Self>, HistoryError> {
-        records.into_iter().map(|record| Self::new(header, legend, record)).collect()
+        let mut rows = Vec::with_capacity(records.len());
+        for record in records {
+            rows.push(Self::new(header, legend, record)?);
+        }
+        Ok(rows)
     }
 
-    fn new(header: &'a Header, legend: &'a Legend, record: Record) -> Result<Self, HistoryError> {
+    fn new(header: &'a Header, legend: &'a Legend, record: &'a mut Record) -> Result<Self, HistoryError> {
         let mut row = Row {
             line: record.line,
             header,

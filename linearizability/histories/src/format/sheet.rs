@@ -34,26 +34,43 @@ pub(super) struct Record {
     pub(super) others: Vec<(String, String)>,
 }
 
-/// A cell of a [`Record`], whose text begins at the end of the one before.
+/// A cell of a [`Record`]: two flags, and the end of its text, which begins at the end of the one before.
 #[derive(Clone, Copy)]
-struct Span {
-    end: u32,
-    has_text: bool,
-    is_quoted: bool,
+struct Span(u32);
+
+impl Span {
+    const HAS_TEXT: u32 = 1 << 31;
+    const IS_QUOTED: u32 = 1 << 30;
+
+    fn new(end: usize, has_text: bool, is_quoted: bool) -> Span {
+        match (has_text, is_quoted) {
+            (false, _) => Span(end as u32),
+            (true, false) => Span(end as u32 | Span::HAS_TEXT),
+            (true, true) => Span(end as u32 | Span::HAS_TEXT | Span::IS_QUOTED),
+        }
+    }
+
+    fn has(self, flag: u32) -> bool {
+        self.0 & flag != 0
+    }
+
+    fn end(self) -> usize {
+        (self.0 & !(Span::HAS_TEXT | Span::IS_QUOTED)) as usize
+    }
 }
 
 /// The cells of a longer row might not fit a [`Span`] after it has been joined with its return.
-const MAX_ROW_BYTES: usize = 1 << 30;
+const MAX_ROW_BYTES: usize = 256 << 20;
 
 impl Record {
     pub(super) fn get(&self, index: usize) -> Option<&str> {
-        let span = self.spans.get(index).filter(|span| span.has_text)?;
-        let start = index.checked_sub(1).map_or(0, |before| self.spans[before].end);
-        Some(&self.text[start as usize..span.end as usize])
+        let span = self.spans.get(index).filter(|span| span.has(Span::HAS_TEXT))?;
+        let start = index.checked_sub(1).map_or(0, |before| self.spans[before].end());
+        Some(&self.text[start..span.end()])
     }
 
     pub(super) fn is_quoted(&self, index: usize) -> bool {
-        self.spans.get(index).is_some_and(|span| span.has_text && span.is_quoted)
+        self.spans.get(index).is_some_and(|span| span.has(Span::IS_QUOTED))
     }
 
     pub(super) fn set(&mut self, index: usize, text: Option<&str>, is_quoted: bool) {
@@ -70,7 +87,7 @@ fn pack(cells: &[(Option<&str>, bool)]) -> (Box<str>, Box<[Span]>) {
     let mut spans = Vec::with_capacity(cells.len());
     for &(text, is_quoted) in cells {
         joined += text.unwrap_or_default();
-        spans.push(Span { end: joined.len() as u32, has_text: text.is_some(), is_quoted });
+        spans.push(Span::new(joined.len(), text.is_some(), is_quoted));
     }
     (joined.into(), spans.into())
 }
@@ -113,7 +130,8 @@ impl Sheet {
         }
 
         if chosen.iter().flat_map(|(_, cell)| &cell.text).map(String::len).sum::<usize>() > MAX_ROW_BYTES {
-            let reason = "this row has more than 1 GiB; record a hash of each large value instead".to_owned();
+            let reason =
+                "this row has more than 256 MiB; record a hash of each large value instead".to_owned();
             return Err(HistoryError::NoOperation { line, reason });
         }
 

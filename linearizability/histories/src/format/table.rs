@@ -115,7 +115,7 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
     doubts::recognise_found(&mut header, &records, &legend);
     doubts::recognise_status(&mut header, &records, &legend, &glossary);
 
-    let mut rows = Row::all(&header, &legend, records)?;
+    let mut rows = Row::all(&header, &legend, &mut records)?;
     let nulls = Nulls::empty_cells(&mut rows);
     // Only the whole table shows which kind of values it has, and which column has the results of reads.
     let values = doubts::values(&rows);
@@ -156,6 +156,7 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
 
     // Third pass: add the operations.
     let mut clients = Clients::default();
+    builder.reserve(rows.len());
     for (row, outcome) in rows.into_iter().zip(outcomes) {
         if let Some(columns) = builder.columns() {
             // Keep the unused cells, so that the caller can test whether one of their columns is really a
@@ -180,6 +181,9 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
             builder.fail(row.line, operation.key.as_ref(), &operation.op);
         }
     }
+
+    // The last checks of the builder can use the memory of the cells.
+    drop(records);
 
     builder.name_clients(&clients);
     if lacks_dates {

@@ -148,6 +148,11 @@ impl HistoryBuilder {
         Ok(())
     }
 
+    /// Makes room for this many operations, because a list that grows needs its memory twice.
+    pub(crate) fn reserve(&mut self, count: usize) {
+        self.history.operations.reserve_exact(count);
+    }
+
     /// Marks the operations as coming from a user's file, where a response may spell a value differently from
     /// its write.
     pub(crate) fn of_file(mut self) -> Self {
