@@ -85,6 +85,13 @@ impl Ledger {
         self.current.entry((key, call)).and_modify(|write| write.is_acknowledged = true);
     }
 
+    /// Drops a write that a crash has undone before its acknowledgement could leave.
+    #[doc(hidden)]
+    pub fn withdraw(&mut self, key: Key, call: CallId) {
+        self.current.remove(&(key, call));
+        self.replaced.insert(call);
+    }
+
     /// Counts one lost disk against every current write, since it may have held a copy.
     pub fn lose_disk(&mut self) {
         self.current.values_mut().for_each(|write| write.disks_lost += 1);

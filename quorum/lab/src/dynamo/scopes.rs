@@ -113,6 +113,29 @@ const COLLECTED: &str = "a tombstone is collected";
 pub struct Memory {
     ledger: Ledger,
     due: BTreeMap<CallId, Vec<CallId>>,
+    /// The writes whose acknowledgement waits for the fsync of their only copy, each with its server.
+    unsynced: BTreeMap<CallId, NodeId>,
+}
+
+impl Memory {
+    /// Withdraws the writes that a crash has cut off together with their acknowledgements. With W = 1, one
+    /// step makes both, and a watch sees it before the fsync.
+    fn follow_unsynced(&mut self, moment: &Moment<'_, DynamoNode>) {
+        let versions = moment.after.versions(KEY);
+        let is_boot = moment.input.is_none();
+        for (call, server) in self.unsynced.clone() {
+            let has_copy = versions.values().any(|sibling| sibling.by == call);
+            if server == moment.node && is_boot && !has_copy {
+                self.ledger.withdraw(KEY, call);
+            }
+
+            // A boot settles the matter, and so does a copy elsewhere, whose message has waited for the fsync.
+            let is_settled = if server == moment.node { is_boot } else { has_copy };
+            if is_settled {
+                self.unsynced.remove(&call);
+            }
+        }
+    }
 }
 
 impl Watch<DynamoNode> for Memory {
@@ -135,8 +158,12 @@ impl Watch<DynamoNode> for Memory {
             let own = self.ledger.due(KEY).into_iter().filter(|put| put.client == caller.client);
             self.due.entry((*caller).into()).or_insert(own.collect());
         }
+        self.follow_unsynced(moment);
+
+        let mut has_persisted = false;
         for effect in moment.effects {
             match effect {
+                Effect::Persist(_) => has_persisted = true,
                 Effect::Event(event) => {
                     self.ledger.note(event);
                     match event {
@@ -148,7 +175,10 @@ impl Watch<DynamoNode> for Memory {
                 }
                 Effect::Send(_, message) => self.ledger.note_sent(&message.body),
                 Effect::Reply(caller, Answer::Done(Response::Written)) => {
-                    self.ledger.acknowledge(KEY, (*caller).into())
+                    self.ledger.acknowledge(KEY, (*caller).into());
+                    if has_persisted && config.write_quorum == 1 {
+                        self.unsynced.insert((*caller).into(), moment.node);
+                    }
                 }
                 Effect::Reply(caller, Answer::Done(Response::Found { siblings, .. })) => {
                     let get = CallId::from(*caller);

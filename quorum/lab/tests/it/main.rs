@@ -1,5 +1,7 @@
 //! ABD registers and Dynamo under the simulator and the model checker.
 use synod_lab_checks as checks;
+use synod_lab_core::explore::{Options, checked};
+use synod_model_check::{Engine, Limits};
 use synod_quorum_lab::{abd::Abd, dynamo::Dynamo};
 
 mod large;
@@ -56,6 +58,24 @@ fn a_long_sweep_of_dynamo_reaches_every_goal() {
 #[ignore = "slow"]
 fn the_scopes_of_dynamo_are_as_pinned() {
     checks::scopes_are_as_pinned::<Dynamo>(include_str!("../../scopes/dynamo.toml"));
+}
+
+#[test]
+fn a_write_that_a_crash_cuts_off_with_its_answer_is_not_lost() {
+    for scope in ["siblings", "deleted"] {
+        let options = Options {
+            scope: Some(scope.to_owned()),
+            nodes: None,
+            budget: Some("crashes=1".to_owned()),
+            engine: Engine::Bfs,
+            threads: 1,
+            limits: Limits { states: Some(3_000), ..Limits::default() },
+            show: None,
+        };
+        let explored = checked::<Dynamo>(&options).unwrap();
+        assert_eq!(explored.counterexample.map(|found| found.violation), None, "{scope}");
+        assert!(explored.sometimes.iter().any(|goal| goal.did && goal.name == "a crash lost a record"));
+    }
 }
 
 #[test]
