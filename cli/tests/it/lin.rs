@@ -322,7 +322,5 @@ fn the_memory_limit_counts_the_history() {
     write_file(&dir, "good", GOOD);
     let text = prints(&dir, "lin large.csv good --memory 1MiB", 3);
     has(&text, "good: 3 operations on cas-register: ✓ linearizable");
-    assert_snapshot!(text.lines().next().unwrap(), @"
-    large.csv: ? not decided: the history and its check need more than 1.0 MiB of memory; try a larger --memory, or a shorter history
-    ");
+    assert_snapshot!(text.lines().next().unwrap(), @"large.csv: ? not decided: the history and its check need more than 1.0 MiB of memory; try a larger --memory, or a shorter history");
 }
