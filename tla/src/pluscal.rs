@@ -46,7 +46,8 @@ pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
                 );
                 return Err(TlaError::BadModule { path: file, why });
             }
-            // Each translator leaves the checksums of the other form as they are, so this may be a new translation.
+            // Each translator leaves the checksums of the other form as they are, so this may be a new
+            // translation.
             (Part::Changed, translation) => warnings.push(format!(
                 "the translation in {name} may be stale, because the PlusCal algorithm does not match its checksum; run {translate}{}",
                 if translation == Part::Changed { ", which discards what was edited by hand in it" } else { "" }
@@ -124,7 +125,8 @@ fn compare_checksums(text: &str) -> (Part, Part) {
         results.push((algorithm.unwrap_or(Part::Unknown), translation));
     }
 
-    // A file that has met both translators has both forms, and the one that fits the translation is the later.
+    // A file that has met both translators has both forms, and the one that fits the translation is the
+    // later.
     let later = results.into_iter().min_by_key(|(algorithm, translation)| (*translation, *algorithm));
     later.unwrap_or((Part::Unknown, Part::Unknown))
 }

@@ -187,7 +187,8 @@ fn output_until(
     Ok((Output { status: child.wait()?, stdout: fs::read(stdout)?, stderr: fs::read(stderr)? }, is_finished))
 }
 
-/// Returns the number of distinct states in TLC's latest progress line, which it prints once a minute.
+/// Returns the number of distinct states in TLC's latest progress line, which it prints once a minute. A TLC
+/// that is killed leaves the number in no other form.
 fn reported_states(output: &str) -> Option<u64> {
     let line = output.lines().rfind(|line| line.starts_with("Progress("))?;
     let number = line.split_once("states generated")?.1.split_once(", ")?.1.split(' ').next()?;

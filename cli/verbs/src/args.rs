@@ -260,7 +260,8 @@ pub(crate) struct CheckArgs {
     pub engine: Option<String>,
 
     /// Let half of the random walks try 7 more timers, 1 more crash and 1 more broken connection, within the
-    /// algorithm's fault model. Only the default engine has these walks, so leave --engine out [default: only for an algorithm without scopes, without --budget]
+    /// algorithm's fault model. Only the default engine has these walks, so leave --engine out [default: only
+    /// for an algorithm without scopes, without --budget]
     #[arg(long, conflicts_with_all = ["engine", "explore", "show"])]
     pub look_further: bool,
 

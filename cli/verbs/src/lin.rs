@@ -444,7 +444,8 @@ impl FileResult {
     }
 }
 
-/// Returns the worst exit code: a bug, a violation, then a file that could not be checked, then an undecided one.
+/// Returns the worst exit code: a bug, a violation, then a file that could not be checked, then an undecided
+/// one.
 fn exit(reports: &[FileReport]) -> Exit {
     let worst_first = [Exit::Internal, Exit::Violated, Exit::Usage, Exit::Environment, Exit::Inconclusive];
     worst_first

@@ -80,8 +80,8 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "B", value_parser = crate::args::bytes)]
     pub memory: Option<usize>,
 
-    /// Time limit for one model, or with --mutate for one mutant; after it there is no verdict [default: none,
-    /// but 30s for a mutant]
+    /// Time limit for one model, or with --mutate for one mutant; after it there is no verdict [default:
+    /// none, but 30s for a mutant]
     #[arg(long, value_name = "D", value_parser = crate::args::time_limit)]
     pub timeout: Option<Duration>,
 

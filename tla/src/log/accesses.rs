@@ -26,8 +26,8 @@ pub(super) struct Access {
     pattern: Pattern,
     /// The digest of the element, if a step has shown it.
     pub(super) element: Option<u64>,
-    /// Whether this is a read in a guard that all steps of the line share. Once the guard holds, another value
-    /// here can allow no further step.
+    /// Whether this is a read in a guard that all steps of the line share. Once the guard holds, another
+    /// value here can allow no further step.
     pub(super) is_common_guard: bool,
 }
 

@@ -1,9 +1,9 @@
 //! Describes what is known about a value before a step is evaluated, such as "a record whose `to` is the
 //! first argument".
 //!
-//! A `Term` belongs to an action, and becomes a `Pattern` with the arguments and variables of a line. Both know only
-//! numbers and names, by their hashes. Values can be equal only if their patterns agree wherever both know
-//! something, so a collision merely hides a difference.
+//! A `Term` belongs to an action, and becomes a `Pattern` with the arguments and variables of a line. Both
+//! know only numbers and names, by their hashes. Values can be equal only if their patterns agree wherever
+//! both know something, so a collision merely hides a difference.
 use serde_json::Value as Json;
 
 use super::line::LogLine;

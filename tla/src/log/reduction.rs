@@ -2,7 +2,8 @@
 //!
 //! A line *may go first* if it can be moved in front of any remaining lines of the other logs, and of any
 //! unlogged steps. If such a line fits but leads nowhere, no other order helps. So independent lines do not
-//! multiply. Otherwise only its *rivals* need trying, and theirs: those logs are a stubborn set (Valmari 1990).
+//! multiply. Otherwise only its *rivals* need trying, and theirs: those logs are a stubborn set (Valmari
+//! 1990).
 //!
 //! The text of a line rarely says which message it will send, so it would conflict with every receipt. But
 //! after the search has exhausted all that follows a line, it has *seen* each message that the others can
@@ -161,8 +162,8 @@ impl<'a> Reduction<'a> {
         }
     }
 
-    /// Returns the logs whose remaining lines keep a line from going first. For a line that does not fit, those
-    /// are the logs that may make it fit. Unlogged actions count as one more log.
+    /// Returns the logs whose remaining lines keep a line from going first. For a line that does not fit,
+    /// those are the logs that may make it fit. Unlogged actions count as one more log.
     pub(super) fn rivals(
         &mut self,
         head: Head<'_>,
@@ -265,8 +266,8 @@ impl<'a> Reduction<'a> {
     }
 }
 
-/// Returns the elements that an evaluation has recorded for a usage. It has also tried steps that do not fit the
-/// line, so those that contradict the line are left out.
+/// Returns the elements that an evaluation has recorded for a usage. It has also tried steps that do not fit
+/// the line, so those that contradict the line are left out.
 fn elements<'a>(
     changes: &'a [(usize, Value)],
     query: usize,

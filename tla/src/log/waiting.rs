@@ -1,8 +1,8 @@
 //! Tells the process that has made a wrong step from those that only wait for it.
 //!
 //! When one log is stuck, the others soon are too, because they need its messages. So each stuck log in turn
-//! is believed: its lines are forced through, and the search goes on. A line of another log that then fits was
-//! only waiting. This never decides a verdict.
+//! is believed: its lines are forced through, and the search goes on. A line of another log that then fits
+//! was only waiting. This never decides a verdict.
 use std::collections::BTreeSet;
 
 use super::{
@@ -43,7 +43,7 @@ pub(super) fn suspects(
 
     let mut suspects = stuck.clone();
     for &believed in stuck {
-        // A forced step may lead to a state in which the spec cannot be evaluated, and then it clears nobody.
+        // A forced step may lead to a state in which the spec cannot be evaluated. All suspects then remain.
         if let Ok(positions) = positions_if_believed(run, stepper, model, frontier, believed) {
             suspects.retain(|&log| log == believed || positions[log] == frontier.positions[log]);
         }

@@ -1,8 +1,9 @@
 //! Checks the files in a child process, so that `--timeout` and `--memory` hold in every phase.
 //!
-//! The searches keep to both limits by themselves, and then report how far they got. The readers never look at
-//! the clock, and a failed allocation aborts a process. So a worker with the same command line does the work,
-//! and sends its reports as lines of JSON. If it dies or is killed, a new one goes on with the next file.
+//! The searches keep to both limits by themselves, and then report how far they got. The readers never look
+//! at the clock, and a failed allocation aborts a process. So a worker with the same command line does the
+//! work, and sends its reports as lines of JSON. If it dies or is killed, a new one goes on with the next
+//! file.
 use std::{
     env,
     io::{self, BufRead, BufReader},
@@ -31,8 +32,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 enum Message {
     /// The report on the current file, before the search for hints.
     Verdict(FileReport),
-    /// The same with its hints. A worker that keeps much memory after a file ends, so that this does not count
-    /// against the next one.
+    /// The complete report on the current file, with its hints. `is_last` says that the worker exits now,
+    /// because it still holds memory that would count against the next file.
     Done { report: FileReport, is_last: bool },
 }
 

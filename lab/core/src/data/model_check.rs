@@ -154,8 +154,8 @@ pub struct CheckReport {
     pub found: Option<Found>,
     /// The path to the goal of [`Options::show`], if the search reached it.
     pub shown: Option<Counterexample>,
-    /// The steps of the random walks that accompanied the search, within its budget. `counts` does not include
-    /// them.
+    /// The steps of the random walks that accompanied the search, within its budget. `counts` does not
+    /// include them.
     pub walk_steps: u64,
     /// The walks with a larger budget, if there were any.
     pub further: Option<FurtherWalks>,

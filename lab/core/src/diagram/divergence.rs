@@ -1,4 +1,5 @@
-//! Finds the rows in which replicas came to differ for good, so that a failure of convergence shows its cause.
+//! Finds the rows in which replicas came to differ for good, so that a failure of convergence shows its
+//! cause.
 //!
 //! Correct replicas differ all the time, and agree again. Only the difference that never ends matters.
 use super::{ExtraRow, Rows};

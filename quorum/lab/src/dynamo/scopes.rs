@@ -129,7 +129,8 @@ impl Memory {
                 self.ledger.withdraw(KEY, call);
             }
 
-            // A boot settles the matter, and so does a copy elsewhere, whose message has waited for the fsync.
+            // A boot settles the matter, and so does a copy elsewhere, whose message has waited for the
+            // fsync.
             let is_settled = if server == moment.node { is_boot } else { has_copy };
             if is_settled {
                 self.unsynced.remove(&call);

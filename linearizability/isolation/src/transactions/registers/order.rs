@@ -444,8 +444,8 @@ impl<'a> Precedence<'a> {
         components(&graph.finish(), View { kinds: Kinds::FREE, is_sparse: false })
     }
 
-    /// Searches breadth first for a cycle through `start` that has fewer than `bound` transactions. Returns the
-    /// edge by which it has reached each node, and so has one for `start` if there is such a cycle.
+    /// Searches breadth first for a cycle through `start` that has fewer than `bound` transactions. Returns
+    /// the edge by which it has reached each node, and so has one for `start` if there is such a cycle.
     fn search(&self, start: u32, bound: usize, components: &Components) -> FastMap<u32, (u32, Arc)> {
         let mut reached_by = FastMap::default();
         let mut queue = VecDeque::from_iter(self.arcs[start as usize].iter().map(|arc| (start, *arc, 1)));
@@ -459,7 +459,8 @@ impl<'a> Precedence<'a> {
                 break;
             }
 
-            // An edge out of a junction adds no transaction to the path, so it goes to the front of the queue.
+            // An edge out of a junction adds no transaction to the path, so it goes to the front of the
+            // queue.
             for &next in &self.arcs[arc.to as usize] {
                 if next.kind == Kinds::FREE {
                     queue.push_front((arc.to, next, length));
