@@ -30,6 +30,9 @@ pub struct Deployment<N: Node> {
     /// Says whether the node leads.
     #[doc(hidden)]
     pub leads: Option<fn(&N) -> bool>,
+    /// Asks the node to drop all executed entries from its log, and returns the timer that makes it do so.
+    #[doc(hidden)]
+    pub request_compaction: Option<fn(&mut N) -> N::Timer>,
     /// Checks the parts of a durable state that only the node's boot would decode.
     #[doc(hidden)]
     pub check_durable: Option<Check<N::Durable>>,
@@ -55,6 +58,7 @@ impl<N: Node> Default for Deployment<N> {
             settings: Settings::default(),
             report: None,
             leads: None,
+            request_compaction: None,
             check_durable: None,
             check_request: None,
             old_disks_return: true,
@@ -120,6 +124,13 @@ impl<N: Node> Deployment<N> {
     #[doc(hidden)]
     pub fn converges_on(mut self, read: &'static str) -> Self {
         self.settings.converging_read = Some(read);
+        self
+    }
+
+    /// Says which nodes lead, for an algorithm that has no single leader.
+    #[doc(hidden)]
+    pub fn leads(mut self, leads: fn(&N) -> bool) -> Self {
+        self.leads = Some(leads);
         self
     }
 
@@ -263,6 +274,9 @@ pub enum Need {
     /// The node reaches a master and `least` servers of the latest chain. A server must also be in that
     /// chain. Its history ends at `last`.
     Chain { masters: Vec<NodeId>, servers: Vec<NodeId>, least: usize, is_in_chain: bool, last: u64 },
+    /// The node and each of these neighbours in a chain reach each other, or the chain cannot commit.
+    #[doc(hidden)]
+    Neighbours(Vec<NodeId>),
     /// The node is not ready for this reason, such as "it is changing views".
     Unmet(&'static str),
     /// The node has a new disk, and has yet to copy its data from these peers. Once none is left, the need

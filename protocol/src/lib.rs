@@ -133,6 +133,8 @@ pub mod state_digest;
 
 mod piece;
 pub use piece::fill_piece;
+#[doc(hidden)]
+pub mod flow;
 
 mod quorum;
 pub use quorum::{Quorum, majority};

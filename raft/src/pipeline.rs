@@ -2,7 +2,7 @@
 //! messages before the first reply.
 use alloc::sync::Arc;
 
-use synod_protocol::{Data, Effects, StateMachine};
+use synod_protocol::{Data, Effects, StateMachine, flow::fitting};
 
 use crate::{Entry, Index, Log, Server, Settings, node::Role};
 
@@ -52,14 +52,8 @@ impl<C: Data> Batch<C> {
     /// Returns as many entries after this index as fit into a message, and at least one.
     fn cut(log: &Log<C>, after: Index, settings: &Settings) -> Self {
         let entries = log.slice(after, after.plus(settings.max_entries_per_append));
-        let (mut count, mut bytes) = (0, 0);
-        for weight in entries.iter().map(Entry::weight) {
-            if count > 0 && settings.max_bytes_per_message.is_some_and(|max| bytes + weight > max) {
-                break;
-            }
-            count += 1;
-            bytes += weight;
-        }
+        let max_bytes = settings.max_bytes_per_message.unwrap_or(usize::MAX);
+        let (count, bytes) = fitting(entries.iter().map(Entry::weight), max_bytes);
         Batch { after, bytes, entries: entries[..count].into() }
     }
 }
