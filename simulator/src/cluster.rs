@@ -123,6 +123,8 @@ pub(crate) trait Cluster {
     fn kind(&self, payload: Payload) -> &'static str;
     /// Returns the length of a message as JSON.
     fn json_length(&self, payload: Payload) -> u64;
+    /// Returns the length of a message in the compact encoding.
+    fn compact_length(&self, payload: Payload) -> u64;
     /// Returns whether a response is a result, and not a redirect.
     fn is_result(&self, payload: Payload) -> bool;
     fn describe_timer(&self, timer: TimerId) -> String;

@@ -22,6 +22,7 @@ use crate::phase::Phase;
 use crate::queue::{Queue, QueueKind};
 use crate::requirements::Requirements;
 use crate::server::Server;
+use crate::slow_links::SlowLinks;
 use crate::stall::Stalls;
 use crate::step_limit::StepLimit;
 use crate::stream::{StepStream, UntypedStep};
@@ -69,6 +70,8 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) links: Links,
     /// The model of bandwidth, blocked links, filters and delivery by priority, if the run needs it.
     pub(crate) traffic: Option<Box<Traffic>>,
+    /// Present if links are slow for the whole run.
+    pub(crate) slow_links: Option<Box<SlowLinks>>,
     /// Present if the nodes ask for links like TCP.
     pub(crate) connections: Option<Box<Connections>>,
     pub(crate) clients: Clients,
@@ -186,6 +189,7 @@ impl<C> State<C> {
             timer_limit: crate::steps::MIN_TIMER_LIMIT,
             links: Links::new(&config),
             traffic,
+            slow_links: None,
             connections: None,
             clients: Clients::new(&config, &extra),
             nemesis: Nemesis::new(&extra),

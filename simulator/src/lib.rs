@@ -127,6 +127,8 @@ mod network;
 mod packets;
 mod connections;
 mod traffic;
+mod slow_links;
+pub use slow_links::LinkUsage;
 mod recovery;
 mod syncing;
 mod store;

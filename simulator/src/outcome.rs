@@ -38,6 +38,8 @@ pub struct FinishedRun<N: Node> {
     /// The verdicts on the settings `require.*`. They apply only if no violation or limit ended the run
     /// early.
     pub requirements: Verdicts,
+    /// Only a run with slow links counts bytes.
+    pub link_usage: Option<crate::LinkUsage>,
 }
 
 /// Whether the cluster served new calls after the heal, and finished what it had begun.

@@ -89,7 +89,7 @@ impl Engine<'_> {
                 return self.carry_in_traffic(packet, from, to, delivery);
             }
         }
-        self.schedule_arrivals(packet, delivery, || Event::Message(packet, from, to));
+        self.carry_message(packet, delivery, || Event::Message(packet, from, to));
     }
 
     /// Queues the arrival of a packet as the network has decided. Returns how many copies are in flight.

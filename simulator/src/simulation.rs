@@ -16,6 +16,7 @@ use crate::liveness::LivenessPromise;
 use crate::outcome::{FinishedRun, Outcome};
 use crate::queue::QueueKind;
 use crate::scenario::Predicates;
+use crate::slow_links::{LinkUsage, SlowLinks};
 use crate::typed::TypedCluster;
 
 /// Generates the clients' requests.
@@ -85,7 +86,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let cluster = TypedCluster::new(&config, &extra, node, workload, observer);
         let clock_bound = N::clock_bound(&cluster.config);
         let reconnect_kind = cluster.notice.as_ref().map(Message::kind);
+        let slow_links = SlowLinks::new(&extra, config.nodes, N::KEEP_ALIVES);
         let mut simulation = Simulation { state: State::new(config, extra, deviation_log, cluster) };
+        simulation.state.slow_links = slow_links;
         simulation.engine().start(clock_bound, reconnect_kind);
         Ok(simulation)
     }
@@ -271,6 +274,11 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self.state.availability.longest(self.state.now)
     }
 
+    /// Compares the traffic so far with the answered requests. Returns `None` without `network.slow_links`.
+    pub fn link_usage(&self) -> Option<LinkUsage> {
+        self.state.slow_links.as_ref()?.usage(self.state.cluster.answered_bytes())
+    }
+
     /// Returns the observer, which has seen every step so far.
     pub fn observer(&self) -> &O {
         &self.state.cluster.observed.observer
@@ -297,6 +305,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let idle_rules = self.engine().finish(payloads);
         // These verdicts are for the `require.*` settings, which limit outages and changes of leader.
         let requirements = self.engine().requirement_verdicts();
+        let link_usage = self.link_usage();
 
         let State { mut stream, liveness, counts, now, cluster, .. } = self.state;
         // The final states of the nodes complete the hash of the steps.
@@ -314,7 +323,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             trace_hash: stream.hash_so_far(),
             end: now,
         };
-        FinishedRun { outcome, failure, requirements }
+        FinishedRun { outcome, failure, requirements, link_usage }
     }
 
     #[doc(hidden)]

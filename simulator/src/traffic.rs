@@ -202,7 +202,9 @@ struct PriorityPool {
 
 impl PriorityPool {
     fn new(config: &Config) -> Option<Self> {
-        let priorities = config.network.priorities.as_ref()?;
+        // Deliveries by priority take no time on a link, so they would bypass a slow one.
+        let priorities =
+            config.network.priorities.as_ref().filter(|_| config.extra().slow_links.is_none())?;
         Some(PriorityPool {
             links: (0..config.nodes.pow(2)).map(|_| VecDeque::new()).collect(),
             priorities: random_priorities(config, priorities.change_points),
@@ -317,9 +319,7 @@ impl Engine<'_> {
                     self.carry_duplicate(after, event);
                 }
             }
-            _ => {
-                self.schedule_arrivals(packet, delivery, || event);
-            }
+            _ => self.carry_message(packet, delivery, || event),
         }
     }
 
@@ -352,7 +352,7 @@ impl Engine<'_> {
         if let Some(log) = &mut self.deviation_log {
             log.release(packet.id, self.now, delivery);
         }
-        self.schedule_arrivals(packet, delivery, || event);
+        self.carry_message(packet, delivery, || event);
     }
 
     /// Ends clogs, filters, limited bandwidth and priorities, and delivers all messages that waited for them.

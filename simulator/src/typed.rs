@@ -28,7 +28,7 @@ mod payloads;
 mod records;
 mod timer_ids;
 
-use payloads::{Content, Payloads};
+use payloads::{Content, Payloads, compact_length};
 use records::Records;
 use timer_ids::TimerIds;
 
@@ -171,6 +171,12 @@ impl<N: Node, W, O> TypedCluster<N, W, O> {
             workload,
             calls: Vec::new(),
         }
+    }
+
+    /// Returns the bytes of the requests that were answered.
+    pub(crate) fn answered_bytes(&self) -> u64 {
+        let answered = self.calls.iter().filter(|call| call.returned.is_some());
+        answered.map(|call| compact_length(&call.request)).sum()
     }
 
     #[inline]
@@ -409,6 +415,10 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
 
     fn json_length(&self, payload: Payload) -> u64 {
         codec::json_length(self.payloads.message(payload))
+    }
+
+    fn compact_length(&self, payload: Payload) -> u64 {
+        compact_length(self.payloads.message(payload))
     }
 
     /// Returns whether an answer is a response, and not a redirect to another node.

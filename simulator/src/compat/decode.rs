@@ -15,6 +15,7 @@ use crate::config::names::{
 use crate::config::{A_YEAR, parse_duration, parse_share};
 use crate::rate::Rate;
 use crate::scenario::Target;
+use crate::slow_links::LinkSpeed;
 use crate::{Config, ExtraSettings, LivenessPromise, Moment, ScriptedCall, Strikes};
 
 impl Config {
@@ -43,6 +44,9 @@ impl Config {
             search_steps: self.search_steps(),
             search_memory_mib: self.search_memory(),
             old_disk_share: text(names::OLD_DISK_SHARE).and_then(parse_share),
+            large_values_share: text(names::LARGE_VALUES_SHARE).and_then(parse_share),
+            value_bytes: self.value_bytes(),
+            slow_links: text(names::SLOW_LINKS).and_then(LinkSpeed::parse),
         }
     }
 
@@ -62,6 +66,12 @@ impl Config {
     /// Returns the setting `client.rate` as it was written, if the load is an open loop.
     pub fn rate(&self) -> Option<&str> {
         self.load.get(RATE).map(String::as_str)
+    }
+
+    /// Returns the setting `client.value_bytes`: the size of the value that each call should write. The
+    /// simulator only stores it for the caller, which builds the workload.
+    pub fn value_bytes(&self) -> Option<usize> {
+        self.load.get(names::VALUE_BYTES)?.parse().ok()
     }
 
     /// Returns the calls of the settings `client.call.N`. Each is made by a client of its own, at a given

@@ -15,6 +15,7 @@ use crate::config::names::{
 use crate::config::{A_YEAR, parse_duration, parse_share};
 use crate::rate::{self, Rate};
 use crate::scenario::Target;
+use crate::slow_links::LinkSpeed;
 use crate::{Config, KnobError, LivenessPromise, Moment, Strikes};
 
 impl Config {
@@ -110,7 +111,7 @@ struct SettingFormat {
     validate: fn(&str) -> Option<String>,
 }
 
-const FORMATS: [SettingFormat; 16] = [
+const FORMATS: [SettingFormat; 19] = [
     // This setting gives the progress that the liveness check requires.
     SettingFormat {
         name: PROMISE,
@@ -161,6 +162,20 @@ const FORMATS: [SettingFormat; 16] = [
         validate: |text| Rate::parse(text).map(|_| text.to_owned()),
     },
     SettingFormat {
+        name: names::VALUE_BYTES,
+        unset_word: "default",
+        syntax: "a number of bytes from 1 to 16_000_000, or default",
+        validate: |text| {
+            validate_positive_number(text).filter(|bytes| bytes.parse().is_ok_and(is_value_size))
+        },
+    },
+    SettingFormat {
+        name: names::SLOW_LINKS,
+        unset_word: "none",
+        syntax: LinkSpeed::SYNTAX,
+        validate: |text| LinkSpeed::parse(text).map(|_| text.to_owned()),
+    },
+    SettingFormat {
         name: MAX_STEPS,
         unset_word: "default",
         syntax: "a whole number",
@@ -199,6 +214,7 @@ const FORMATS: [SettingFormat; 16] = [
     // replaced disk boots again.
     share_of_seeds(MIXED_SHARE),
     share_of_seeds(OLD_DISK_SHARE),
+    share_of_seeds(names::LARGE_VALUES_SHARE),
     SettingFormat {
         name: MIXED_VALUE,
         unset_word: "",
@@ -253,6 +269,11 @@ fn validate_duration(text: &str) -> Option<String> {
 
 fn validate_number(text: &str) -> Option<String> {
     Some(text.replace('_', "").parse::<u64>().ok()?.to_string())
+}
+
+/// A run keeps every request in its history, so larger values would soon fill the memory.
+fn is_value_size(bytes: u64) -> bool {
+    bytes <= 16_000_000
 }
 
 fn validate_positive_number(text: &str) -> Option<String> {

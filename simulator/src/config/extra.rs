@@ -8,6 +8,7 @@ use super::Strikes;
 use crate::liveness::LivenessPromise;
 use crate::rate::Rate;
 use crate::scenario::Target;
+use crate::slow_links::LinkSpeed;
 
 /// The settings that [`Config::extra`](super::Config::extra) returns. A field is `None` or empty if its
 /// setting is not set.
@@ -47,6 +48,12 @@ pub struct ExtraSettings {
     pub search_memory_mib: Option<u64>,
     /// `old_disk.share` is the share of a sweep's seeds that add a run in which a replaced disk boots again.
     pub old_disk_share: Option<f64>,
+    /// `large_values.share` is the share of a sweep's seeds that add a run with large values on slow links.
+    pub large_values_share: Option<f64>,
+    /// `client.value_bytes` asks the workload for writes of this size.
+    pub value_bytes: Option<usize>,
+    /// `network.slow_links` limits the speed of links for the whole run.
+    pub(crate) slow_links: Option<LinkSpeed>,
 }
 
 /// The settings of a mixed run, in which each node boots with the old or the new values of some of its

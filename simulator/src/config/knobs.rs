@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use synod_protocol::fault::FaultKind;
 
-use super::names::{self, KEEPS_ID, MAX_OUTAGE, MAX_STEPS, NEMESIS, OVERTIME, PROMISE, RATE, STABLE_LEADER};
+use super::names::{
+    self, KEEPS_ID, MAX_OUTAGE, MAX_STEPS, NEMESIS, OVERTIME, PROMISE, RATE, SLOW_LINKS, STABLE_LEADER,
+    VALUE_BYTES,
+};
 use super::{Config, Delay, Priorities, Strikes};
 use crate::compat::settings::ExtraSlot;
 use crate::fault::Fault;
@@ -73,7 +76,7 @@ type Field = fn(&mut Config) -> Slot<'_>;
 
 /// Maps the names of common settings to their fields. `Config::slot` handles the rest: `load.*`, `liars.*`,
 /// the schedules of faults and the other extra settings.
-const KNOBS: [(&str, Field); 37] = [
+const KNOBS: [(&str, Field); 39] = [
     ("nodes", |config| Slot::U32(&mut config.nodes)),
     ("clients", |config| Slot::U32(&mut config.clients)),
     ("operations", |config| Slot::U64(&mut config.operations)),
@@ -91,11 +94,13 @@ const KNOBS: [(&str, Field); 37] = [
     ("client.back_off", |config| Slot::DurationRange(&mut config.client.back_off)),
     ("client.give_up_after", |config| Slot::Time(&mut config.client.give_up_after)),
     (KEEPS_ID, |config| Slot::extra(config, KEEPS_ID)),
+    (VALUE_BYTES, |config| Slot::extra(config, VALUE_BYTES)),
     ("network.delay", |config| Slot::Delay(&mut config.network.delay)),
     ("network.to_self", |config| Slot::Time(&mut config.network.to_self)),
     ("network.loss", |config| Slot::Share(&mut config.network.loss)),
     ("network.duplication", |config| Slot::Share(&mut config.network.duplication)),
     ("network.bandwidth", |config| Slot::Bandwidth(&mut config.network.bandwidth)),
+    (SLOW_LINKS, |config| Slot::extra(config, SLOW_LINKS)),
     ("network.flap", |config| Slot::DurationRange(&mut config.network.flap)),
     ("network.priorities", |config| Slot::Priorities(&mut config.network.priorities)),
     ("disk.sync", |config| Slot::DurationRange(&mut config.disk.sync)),

@@ -12,6 +12,9 @@ pub(crate) const STABLE_LEADER: &str = "require.stable_leader";
 /// Lets a client keep its id after it gives up a call.
 pub(crate) const KEEPS_ID: &str = "client.keeps_id";
 pub(crate) const RATE: &str = "client.rate";
+/// Makes each call write a value of this size.
+pub(crate) const VALUE_BYTES: &str = "client.value_bytes";
+pub(crate) const SLOW_LINKS: &str = "network.slow_links";
 /// Prefixes the number of a scenario's scripted call.
 pub(crate) const CALL: &str = "client.call.";
 pub(crate) const NEMESIS: &str = "nemesis.";
@@ -27,9 +30,12 @@ pub(crate) const SEARCH_STEPS: &str = "search.steps";
 pub(crate) const SEARCH_MEMORY: &str = "search.memory";
 /// Sets the share of seeds that add a run in which a replaced disk boots again.
 pub(crate) const OLD_DISK_SHARE: &str = "old_disk.share";
+/// Sets the share of seeds that add a run with large values on slow links.
+pub(crate) const LARGE_VALUES_SHARE: &str = "large_values.share";
 
 /// These settings concern a sweep, and not its timed runs.
-pub(super) const OF_SWEEPS: [&str; 4] = [SEARCH_STEPS, SEARCH_MEMORY, MIXED_SHARE, OLD_DISK_SHARE];
+pub(super) const OF_SWEEPS: [&str; 5] =
+    [SEARCH_STEPS, SEARCH_MEMORY, MIXED_SHARE, OLD_DISK_SHARE, LARGE_VALUES_SHARE];
 
 /// Names the setting that schedules this kind of fault.
 pub(crate) fn schedule(kind: FaultKind) -> String {

@@ -1,6 +1,8 @@
 //! A slab of the messages, requests and answers that are in flight or wait for a disk. The non-generic engine
 //! holds only a [`Payload`], which is an index into it.
+use serde::Serialize;
 use synod_protocol::{Answer, Input, Node};
+use synod_runtime_log::codec;
 
 use crate::cluster::Payload;
 
@@ -76,4 +78,10 @@ impl<N: Node> Payloads<N> {
         let Content::Answer(answer) = self.get(payload) else { unreachable!("the payload is for a client") };
         answer
     }
+}
+
+pub(super) fn compact_length(value: &impl Serialize) -> u64 {
+    let mut bytes = Vec::new();
+    codec::write_compact(&mut bytes, value);
+    bytes.len() as u64
 }
