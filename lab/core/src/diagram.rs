@@ -11,7 +11,7 @@
 //! row without a mark.
 use std::marker::PhantomData;
 
-use synod_film::text::truncated;
+use synod_film::text::{truncated, without_padding};
 use synod_protocol::{
     Answer, Caller, ClientId, Effect, Input, Message, NodeId, NodePanic, Nodes, Observer, Place, Step,
     StepKind, Violation,
@@ -305,7 +305,7 @@ impl Rows {
             (Some(_), true) => CRASH,
             (Some(_), false) => STEP,
         };
-        self.add_row(at, from, mark, text);
+        self.add_row(at, from, mark, without_padding(&text));
     }
 
     /// Adds the step in which a node panicked. That step never finished, so only the violation describes it.
@@ -353,7 +353,7 @@ impl Rows {
             return;
         };
         let with_captions = |text: String| {
-            let text = truncated(&text, MAX_INPUT);
+            let text = truncated(&without_padding(&text), MAX_INPUT);
             if captions.is_empty() { text.to_string() } else { format!("{text}; {captions}") }
         };
 

@@ -19,7 +19,7 @@ use synod_simulator::{
 use crate::{
     byzantine,
     load::{
-        MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, WorkloadParams,
+        LARGE_VALUES_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, WorkloadParams,
         compat::{reset_liveness_promise, set_threshold},
         take_size,
     },
@@ -246,9 +246,9 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     // A drawn workload may tighten the liveness check, so that the algorithm must keep up with it. Once the
     // user changes the load, the algorithm's default check applies again. Only the settings with these
     // prefixes leave the load unchanged. They configure Byzantine nodes, the guided search, nodes with
-    // different settings, and replaced disks that boot again.
+    // different settings, replaced disks that boot again, and the runs with large values.
     let keeps_load = |name: &str| {
-        [byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
+        [byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX, LARGE_VALUES_PREFIX]
             .iter()
             .any(|prefix| name.starts_with(prefix))
     };

@@ -8,6 +8,7 @@ use synod_protocol::{ClientId, Node};
 use synod_simulator::{Draws, KnobError};
 
 use crate::{
+    LargeValues,
     load::{Load, WorkloadParams},
     promise::Promise,
 };
@@ -25,6 +26,18 @@ static DEFAULT_WORKLOAD: LazyLock<Workload> =
 /// Returns the command for a client's `nth` call in the default workload.
 pub fn command(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
     DEFAULT_WORKLOAD.command(client, nth, || draws.bits())
+}
+
+/// Promises progress with puts of 8 KiB, which stand for the store's largest values of 1 MiB.
+#[doc(hidden)]
+pub fn large_values<N: Node<Request: From<Command>>>() -> LargeValues<N> {
+    const KEYS: u64 = 16;
+    LargeValues::new(8 << 10, |client, nth, bytes, draws| {
+        // The call's name makes the value unique.
+        let mut text = format!("{client}.{nth}");
+        text += &"_".repeat(bytes.saturating_sub(text.len()));
+        Command::Put { key: draws.below(KEYS), value: Value::Text(text) }.into()
+    })
 }
 
 /// Replaces the value that a command writes by `number(value)`, so that the debugger can show short values.

@@ -110,8 +110,8 @@ pub use registry::{Entry, Listing, Spec};
 #[deprecated(note = "renamed to `RunDefaults`")]
 pub use simulated::RunDefaults as Usual;
 pub use simulated::{
-    Byzantine, Compose, Invariants, Parts, RunDefaults, Simulated, in_words, invariant, scenario, simulate,
-    simulation, simulation_of,
+    Byzantine, Compose, Invariants, LargeValues, Parts, RunDefaults, Simulated, in_words, invariant,
+    scenario, simulate, simulation, simulation_of,
 };
 #[cfg(feature = "proptest")]
 pub use strategy::sample;

@@ -3,7 +3,7 @@
 //! random numbers.
 //!
 //! The simulator stores some other settings in the same map as these parameters. The prefixes below identify
-//! three groups of them.
+//! four groups of them.
 use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use synod_protocol::{ClientCall, ClientId, Node};
@@ -25,6 +25,9 @@ pub(crate) const MIXED_PREFIX: &str = "mixed.";
 
 /// Settings with this prefix control the fault in which a replaced disk boots again.
 pub(crate) const OLD_DISK_PREFIX: &str = "old_disk.";
+
+/// Settings with this prefix control the runs with large values on slow links.
+pub(crate) const LARGE_VALUES_PREFIX: &str = "large_values.";
 
 /// Returns whether the algorithm's workload dictates the cluster's size, so that shrinking must not try other
 /// sizes. `draw_params` is the algorithm's generator of workload parameters, and one sample shows whether

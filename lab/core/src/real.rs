@@ -83,10 +83,12 @@ pub(crate) fn unbooted<A: Simulated>(
     let rules = Rules::from_environment(&|name| env::var(name).ok());
     let span_builder = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
     let tracer = span_builder.map(|span_builder| Box::new(SpanTracer(span_builder)) as _);
-    // The node that fault injection prefers counts as the leader.
+    // Fault injection prefers the leader, if there is one. A user's algorithm may be older than `HAS_LEADER`,
+    // and have a leader without saying so.
+    let has_leader = A::HAS_LEADER || !A::IS_BUILT_IN;
     let setup = Setup::<A::Node> {
         config: node_config_from_json::<A>(node_config),
-        leads: A::is_fault_target,
+        leads: if has_leader { A::is_fault_target } else { |_| false },
         tracer,
     };
 

@@ -226,6 +226,7 @@ pub fn run<A: Simulated>(
         }),
         longest_outage: outage.map(|period| fault_periods.explain(period, config)),
         reached_step_limit: config.reached_step_limit(&outcome.counts, outcome.end),
+        link_usage: finished.link_usage,
     };
 
     let outcome = finished.outcome;

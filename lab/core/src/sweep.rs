@@ -1,8 +1,8 @@
 //! Runs a small simulation for each of many seeds, and shrinks the first violation to a counterexample.
 //!
 //! Each seed draws a cluster and faults, and makes a timed run. It may add untimed runs, which order messages
-//! and timers freely, and a mixed run, whose nodes differ in their settings. Failures count as one if they
-//! have the same property and, for a panic, the same source line.
+//! and timers freely, a mixed run, whose nodes differ in their settings, and a run with large values on slow
+//! links. Failures count as one if they have the same property and, for a panic, the same source line.
 //!
 //! The untimed runs may include a guided search, which continues from rarely seen states.
 use std::{
@@ -32,6 +32,7 @@ use crate::{
 
 pub mod coverage;
 pub mod hunt;
+mod large_values;
 mod mixed;
 pub mod plan;
 mod progress_log;
@@ -189,6 +190,9 @@ pub fn sweep_with_coverage(
     (Swept { tally, refused }, coverage)
 }
 
+/// The coverage goal under which a sweep counts the seeds that add a run with large values.
+const LARGE_VALUES: &str = "large_values_on_slow_links";
+
 /// Runs one seed to its verdict. Returns `None` if its guided search was interrupted.
 fn run_seed(
     subject: &Subject,
@@ -246,6 +250,16 @@ fn run_seed(
             logged(Some(seed), "mixed", || subject.timed_run(&mixed, Some(&old_node_config)))?;
         violation = result.violation;
         is_undecided |= result.is_undecided;
+    }
+
+    if violation.is_none()
+        && let Some((large, node_config)) = options.large_values_run(subject, &config)?
+    {
+        let TimedRun { ended: result, .. } =
+            logged(Some(seed), "large values", || subject.timed_run(&large, Some(&node_config)))?;
+        violation = result.violation;
+        is_undecided |= result.is_undecided;
+        goals.reach(LARGE_VALUES);
     }
 
     if let Some(violation) = &violation {
@@ -349,14 +363,19 @@ impl Report {
         let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
 
         // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the
-        // untimed runs, the mixed run.
+        // untimed runs, the mixed run, the run with large values.
         let timed = determinism::counterexample_of(subject, &config, &node_config)
             .or_else(|| search::investigate(subject, &config, &node_config));
         let is_timed = timed.is_some();
         let found = timed
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?));
         let mixed = if found.is_none() { options.mixed_config(subject, &config) } else { None };
-        let found = found.or_else(|| search::investigate(subject, mixed.as_ref()?, &node_config))?;
+        let found = found.or_else(|| search::investigate(subject, mixed.as_ref()?, &node_config));
+        let large = if found.is_none() { options.large_values_run(subject, &config).ok()? } else { None };
+        let found = found.or_else(|| {
+            let (large, node_config) = large.as_ref()?;
+            search::investigate(subject, large, node_config)
+        })?;
         let search::Found { counterexample, before: size_before_shrinking, effort } = &found;
 
         let name = format!("{}-seed-{seed}", subject.name);
@@ -368,6 +387,11 @@ impl Report {
         lines.extend(effort.note());
         let settings_text = if is_timed {
             format!("{config}{}", node_knobs::listed(&node_config))
+        } else if let Some((large, node_config)) = large {
+            lines.push(
+                "  found in this seed's run with large values, which `run --swarm` does not make".to_owned(),
+            );
+            format!("{large}{}", node_knobs::listed(&node_config))
         } else if let Some(mixed) = mixed {
             lines.push("  found in the mixed run of this seed, which `run --swarm` does not make".to_owned());
             format!("{mixed}{}", node_knobs::listed(&node_config))

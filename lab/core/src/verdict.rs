@@ -115,7 +115,11 @@ impl CheckedRun {
             None => (run.failure.clone(), false),
             Some(HistoryVerdict::Violated(violation)) => (Some(violation.into()), false),
             Some(history) => (
-                liveness::failure::<A>(&outcome.liveness, &liveness::unanswered(config, outcome)),
+                liveness::failure::<A>(
+                    &outcome.liveness,
+                    &liveness::unanswered(config, outcome),
+                    run.link_usage,
+                ),
                 matches!(history, HistoryVerdict::Undecided(_))
                     || matches!(outcome.liveness, Liveness::TooFewLeft { .. })
                     || was_cut_short,
@@ -295,7 +299,7 @@ impl<A: Simulated> UntimedChecker<A> {
 
         let (liveness, actions) = run_fault_free(cluster, &expected);
         let liveness_violation =
-            || liveness::failure::<A>(&liveness, &cluster.open_calls()).map(Failure::into_violation);
+            || liveness::failure::<A>(&liveness, &cluster.open_calls(), None).map(Failure::into_violation);
         match cluster.violation().cloned().or_else(liveness_violation) {
             Some(violation) if cluster.leaves_nodes_down && is_liveness_failure(&violation) => {
                 (Some(Violation::new(NON_BLOCKING, violation.message())), actions)

@@ -213,9 +213,9 @@ fn check(entry: &Entry, options: &Options) -> Result<(), Failure> {
         configure(scenario, set, options.seeds.from).map_err(|why| Failure::usage(anyhow::anyhow!(why)))?;
     let seeds: Vec<u64> = options.seeds.of(options.shard).take(SEEDS_FOR_AN_EFFECT).collect();
     let valid = |scenario: Option<&_>, set: &[_], seed| configure(scenario, set, seed).ok();
-    // Only the timed runs are compared, which the guided search, the mixed runs and old disks do not change.
+    // Only the timed runs are compared. These settings control other runs.
     let is_of_timed_runs = |(name, _): &(String, String)| {
-        !["search.", "mixed.", "old_disk."].iter().any(|it| name.starts_with(it))
+        !["search.", "mixed.", "old_disk.", "large_values."].iter().any(|it| name.starts_with(it))
     };
     let compared: Vec<_> = set.iter().filter(|it| is_of_timed_runs(it)).cloned().collect();
     let mut ineffective = settings::without_effect(subject, (scenario, &compared), &seeds, &valid);

@@ -4,6 +4,7 @@
 //! A new field in `Run` would be a breaking change. So these [`RunFindings`] are kept in a private field of
 //! the run's event summary, `Run::story`.
 use synod_protocol::verdicts::Verdicts;
+use synod_simulator::LinkUsage;
 
 use super::Run;
 use crate::summary::LongestOutage;
@@ -19,6 +20,11 @@ impl Run {
     /// Returns the longest outage while faults were injected, or `None` if no client called in that time.
     pub fn longest_outage(&self) -> Option<&LongestOutage> {
         self.story.run_findings.longest_outage.as_ref()
+    }
+
+    /// Returns what the busiest link has carried, or `None` if the run has no slow links.
+    pub fn link_usage(&self) -> Option<LinkUsage> {
+        self.story.run_findings.link_usage
     }
 
     pub(crate) fn reached_step_limit(&self) -> bool {

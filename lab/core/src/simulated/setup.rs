@@ -53,9 +53,14 @@ pub fn simulation<'a, A: Simulated>(
 pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
     // Some requests quote an earlier response, such as a lock's token.
     let reuse_response = A::reuse_response();
-    let load =
-        A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)).repeating(reuse_response);
-    load.with_requests(scripted_requests::<A>(config).unwrap_or_default())
+    let load = match (config.value_bytes(), A::large_values()) {
+        (Some(bytes), Some(large)) => {
+            let request = large.request;
+            Load::new(move |client, nth, draws| request(client, nth, bytes, draws))
+        }
+        _ => A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)),
+    };
+    load.repeating(reuse_response).with_requests(scripted_requests::<A>(config).unwrap_or_default())
 }
 
 /// Reads the requests of a scenario's calls.
@@ -84,6 +89,11 @@ pub fn simulation_of<'a, A: Simulated>(
 ) -> Result<SimulationOf<'a, A>, ConfigError> {
     if A::ASKS_IN_ORDER {
         refuse_open_loop(config)?;
+    }
+    if config.value_bytes().is_some() && A::large_values().is_none() {
+        let why =
+            "it has no request of a given size (`Simulated::large_values`); leave client.value_bytes out";
+        return Err(ConfigError::Nodes(why.to_owned()));
     }
     scripted_requests::<A>(config)?;
     // A mixed run gives some nodes changed settings, as a rolling update does.
@@ -120,7 +130,8 @@ pub fn simulate<A: Simulated>(
 
 /// Passes the algorithm's hooks for fault injection, scenarios, liveness and convergence to the simulator.
 pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> SimulationOf<'_, A> {
-    let simulation = match A::disagreement() {
+    let large_values = simulation.config().value_bytes().and_then(|_| A::large_values());
+    let simulation = match large_values.and_then(|large| large.disagreement).or(A::disagreement()) {
         Some(convergence_check) => simulation.disagreement(convergence_check),
         None => simulation,
     };

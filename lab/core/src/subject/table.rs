@@ -15,7 +15,7 @@ use crate::{
         live::Cluster,
         model_check::{CheckReport, ExtraOptions, OptionError, Options},
     },
-    simulated::Mixing,
+    simulated::{Mixing, Scale},
 };
 
 /// The functions and facts that the public fields of [`Subject`](super::Subject) lack, or offer only in a
@@ -26,6 +26,8 @@ pub(crate) struct AlgorithmTable {
     pub(crate) byzantine: ByzantineModel,
     /// Says which settings the nodes of one run may differ in.
     pub(crate) mixing: Mixing,
+    /// Says at which scale the algorithm promises progress with large values, if it does.
+    pub(crate) large_values: fn() -> Option<Scale>,
     /// The scenario of `synod run --lecture`, as TOML.
     pub(crate) lecture: &'static str,
     /// The crate with the adapter, if the algorithm is a third-party library.

@@ -14,6 +14,7 @@ pub(crate) struct RunFindings {
     pub(crate) verdicts: Verdicts,
     pub(crate) longest_outage: Option<LongestOutage>,
     pub(crate) reached_step_limit: bool,
+    pub(crate) link_usage: Option<synod_simulator::LinkUsage>,
 }
 
 /// Returns whether a note gives a reason. An algorithm may write one after a colon in the text, and leave

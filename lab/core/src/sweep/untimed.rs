@@ -9,7 +9,7 @@ use synod_simulator::{Config, Fault};
 use super::Options;
 use crate::{
     byzantine,
-    load::{MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, compat::UntimedLimits},
+    load::{LARGE_VALUES_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, compat::UntimedLimits},
     subject::Subject,
 };
 
@@ -37,6 +37,7 @@ impl Options {
         // In a mixed run, nodes differ in some settings. This note lists the settings that may change, but
         // that those runs leave alone.
         notes.extend(self.mixed_note(subject));
+        notes.extend(self.large_values_note(subject));
         notes
     }
 
@@ -76,12 +77,13 @@ impl Options {
     /// need not survive that, or if they would ignore what the user has asked for.
     fn why_untimed_runs_are_skipped(&self, subject: &Subject) -> Option<String> {
         // The prefixes select the settings for Byzantine nodes, the guided search, nodes with different
-        // settings, and old disks.
+        // settings, old disks, and large values.
         let applies_to_untimed_runs = |name: &str| {
             name.starts_with(byzantine::PREFIX)
                 || name.starts_with(SEARCH_PREFIX)
                 || name.starts_with(MIXED_PREFIX)
                 || name.starts_with(OLD_DISK_PREFIX)
+                || name.starts_with(LARGE_VALUES_PREFIX)
                 || ["nodes", "liveness.operations"].contains(&name)
         };
         // The algorithm itself may rule untimed runs out, for example because its safety depends on its

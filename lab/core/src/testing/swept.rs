@@ -444,11 +444,15 @@ impl Sweep {
         let limit = Limit::start(self.shrink_time_limit, self.print_violation);
         let (config, node_settings) = self.settings_of(seed, options);
 
-        // Any of the seed's runs may have failed, so they are repeated in turn: timed, untimed and mixed.
+        // Any of the seed's runs may have failed, so they are repeated in the sweep's order.
         let found = search::investigate(subject, &config, &node_settings)
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?))
             .or_else(|| {
                 search::investigate(subject, &options.mixed_config(subject, &config)?, &node_settings)
+            })
+            .or_else(|| {
+                let (large, node_settings) = options.large_values_run(subject, &config).ok()??;
+                search::investigate(subject, &large, &node_settings)
             });
         let Some(search::Found { counterexample, before: unshrunk_length, effort: shrink_effort }) = found
         else {

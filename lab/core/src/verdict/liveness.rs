@@ -2,9 +2,9 @@
 //!
 //! A cluster violates liveness if it then fails to answer calls (`Stuck`), and termination if it answers them
 //! but a node does not finish its earlier work (`Unsettled`).
-use synod_film::text::truncated;
+use synod_film::text::{truncated, without_padding};
 use synod_protocol::{Node, failure::Failure};
-use synod_simulator::{ClientCall, Config, Liveness, Outcome};
+use synod_simulator::{ClientCall, Config, LinkUsage, Liveness, Outcome};
 
 use super::{LIVENESS, TERMINATION};
 use crate::simulated::Simulated;
@@ -14,8 +14,10 @@ use crate::simulated::Simulated;
 pub(super) fn failure<A: Simulated>(
     liveness: &Liveness,
     unanswered: &[&ClientCall<A::Node>],
+    link_usage: Option<LinkUsage>,
 ) -> Option<Failure> {
-    stall_failure(liveness, &describe_unanswered::<A>(unanswered))
+    let traffic = link_usage.map(|usage| format!("; {usage}")).unwrap_or_default();
+    stall_failure(liveness, &(describe_unanswered::<A>(unanswered) + &traffic))
 }
 
 /// Returns the failure of a cluster that made no progress. Its message ends with `details`.
@@ -70,7 +72,7 @@ pub(crate) fn describe<A: Simulated>(config: &Config, outcome: &Outcome<A::Node>
 /// Returns a clause about the unanswered calls, which is empty if there are none.
 fn describe_unanswered<A: Simulated>(unanswered: &[&ClientCall<A::Node>]) -> String {
     let Some(ClientCall { client, request, reached, .. }) = unanswered.first() else { return String::new() };
-    let request = truncated(&A::format_request(request), 80);
+    let request = truncated(&without_padding(&A::format_request(request)), 80);
     let undelivered_note = if *reached { "" } else { ", which reached no node" };
     let others = match unanswered.len() - 1 {
         0 => String::new(),

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
+use synod_lab_core::{LargeValues, differing};
 use synod_protocol::{
     Algorithm, ClientId, Node, NodeId, Quorum, StateMachine, StepKind,
     deployment::{Deployment, Report},
@@ -16,7 +17,7 @@ use crate::{
     ConfirmedReads, Simulated,
     comparison::{Replicates, Victim},
     film::{Captions, Described, StateRenderer, in_sentences},
-    key_value::short,
+    key_value::{self, short},
     load::WorkloadParams,
 };
 
@@ -102,6 +103,17 @@ impl Simulated for FullRaft {
 
     fn ends_session(response: &Response<Output>) -> bool {
         matches!(response, Response::Denied(Denial::SessionExpired { .. }))
+    }
+
+    /// The limits are those of real nodes, divided by 128.
+    fn large_values() -> Option<LargeValues<FullNode>> {
+        let promise = key_value::large_values().settings(&[
+            ("node.max_bytes_per_message", "8192"),
+            ("node.max_bytes_in_flight", "32768"),
+            ("node.snapshot_piece_bytes", "8192"),
+            ("node.snapshot_after_bytes", "131072"),
+        ]);
+        Some(promise.catches_up(|nodes| differing(nodes, FullNode::last_applied)))
     }
 
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;

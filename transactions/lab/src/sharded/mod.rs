@@ -182,8 +182,11 @@ impl Simulated for Sharded {
     fn deployment() -> Deployment<Self::Node> {
         let free =
             "retry_interval announce_interval election_timeout heartbeat_interval snapshot_after_bytes";
-        Deployment::<Self::Node>::new().fixed("group_sizes shards joined").free(free).report(
-            |node, config| {
+        Deployment::<Self::Node>::new()
+            .fixed("group_sizes shards joined")
+            .free(free)
+            .leads(Self::is_fault_target)
+            .report(|node, config| {
                 let view = synod_protocol::Node::view(node);
                 let report = Report::new().term(view.current_term.0).follows(
                     view.leader,
@@ -195,8 +198,7 @@ impl Simulated for Sharded {
                     .detail("group", view.group.0)
                     .list("members", config.members(view.group))
                     .list("shards", shards)
-            },
-        )
+            })
     }
 }
 

@@ -229,6 +229,7 @@ impl Simulated for Spanner {
                 let doubled = Config { uncertainty: 2 * config.uncertainty, ..config.clone() };
                 if config.waits() { vec![doubled] } else { Vec::new() }
             })
+            .leads(Self::is_fault_target)
             .report(SpannerNode::report)
     }
 

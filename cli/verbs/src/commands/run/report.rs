@@ -126,6 +126,9 @@ impl Report {
         if let Some(outage) = self.run.longest_outage() {
             writeln!(out, "longest outage: {outage}")?;
         }
+        if let Some(usage) = self.run.link_usage() {
+            writeln!(out, "busiest link: {usage}")?;
+        }
         for Line { name, holds, why } in verdicts::lines(&self.run) {
             let (mark, style) = match holds {
                 _ if name == self.run.promise.0 && verdicts::promises_nothing(&self.run) => ("-", DIM),
@@ -288,6 +291,7 @@ impl Report {
             "operations": { "ok": counts.ok, "failed": counts.failed, "unknown": counts.unknown },
             "waits": self.run.waits,
             "longest_outage": self.run.longest_outage(),
+            "busiest_link": self.run.link_usage(),
             "overloaded": self.run.liveness.is_overloaded(&self.config.liveness),
             "counts": counts,
             "sometimes": self.run.sometimes,
