@@ -40,6 +40,7 @@ mod proposer;
 mod acceptor;
 mod learner;
 mod catch_up;
+mod flow_control;
 mod large_state;
 mod client;
 mod read;

@@ -4,18 +4,21 @@
 //! from there on *as proposals of its own ballot*. That is safe, because a chosen value is the only one that
 //! it could propose there. So an acceptor receives every value in an `Accept`, and catch-up needs no rule of
 //! its own. The snapshot covers the slots that the log no longer has.
-use alloc::{borrow::Cow, collections::VecDeque, sync::Arc, vec::Vec};
+use alloc::{borrow::Cow, sync::Arc};
 
-use synod_protocol::{Effects, NodeId, StateMachine, Time};
+use synod_protocol::{
+    Effects, NodeId, StateMachine, Time,
+    flow::{Limits, fitting},
+};
 
 use crate::Ballot;
 
 use super::{
     MultiPaxos, MultiPaxosEvent, MultiPaxosMessage, Slot, Snapshot, Value,
+    flow_control::InFlight,
     large_state::{BYTES_PER_HEARTBEAT, large_size},
     node::{Role, Timer},
     phase_2::Phase2a,
-    proposer::Run,
 };
 
 /// The leader's state for one follower.
@@ -25,12 +28,14 @@ pub(crate) struct Progress {
     pub(crate) round: u64,
     /// The follower's lease grant lasts until this time on the leader's clock.
     pub(crate) granted_until: Time,
+    pub(crate) in_flight: InFlight,
     /// The missing slots up to here were sent, and are not yet acknowledged.
     helped_through: Option<Slot>,
     /// A heartbeat was sent while `helped_through` was set. At the next one after `grace`, the catch-up
     /// message counts as lost.
     is_stalled: bool,
-    /// The snapshot of a large state gets this many more heartbeats to arrive.
+    /// The snapshot of a large state gets this many more heartbeats to arrive, because a transport without
+    /// keep-alives may let them overtake it.
     grace: usize,
 }
 
@@ -53,25 +58,23 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Spec: MultiPaxos!Heartbeat
     pub(crate) fn send_heartbeats(&mut self, out: &mut Effects<Self>) {
         let ballot = self.promised();
-        let max_slots = self.config.max_slots_per_message;
         let Role::Leader(leadership) = &mut self.role else { return };
         out.note(MultiPaxosEvent::SentHeartbeat { ballot });
         out.set_timer(Timer::Heartbeat, self.config.heartbeat_interval..self.config.heartbeat_interval);
         leadership.round += 1;
-
-        let mut resends = Vec::new();
-        for (&peer, progress) in &mut leadership.followers {
+        for progress in leadership.followers.values_mut() {
             progress.count_heartbeat();
-            resends.push((peer, slots_to_resend(&leadership.runs, peer, max_slots)));
-        }
-        for run in &mut leadership.runs {
-            run.is_old = true;
         }
 
         // Record when this round is sent, because a lease that its replies grant counts from then.
         self.lease_asked(out);
-        for (peer, slots) in resends {
-            self.send_accept(peer, slots, out);
+        for peer in self.peers() {
+            self.send_accept(peer, self.slots_to_resend(peer, out), out);
+        }
+        if let Role::Leader(leadership) = &mut self.role {
+            for run in &mut leadership.runs {
+                run.is_old = true;
+            }
         }
 
         // Heartbeats wait for fsyncs. Followers that have not answered the last one also get a ping, which
@@ -79,10 +82,39 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.ping_the_late(out);
     }
 
+    /// Returns the first and last slot to resend to a follower, or `None` if a plain heartbeat is enough.
+    ///
+    /// Only runs that were already open at the previous heartbeat are resent, as many as fit into one message.
+    /// The first of them always fits, because it was proposed in one.
+    fn slots_to_resend(&self, follower: NodeId, out: &Effects<Self>) -> Option<(Slot, Slot)> {
+        let Role::Leader(leadership) = &self.role else { return None };
+        if !self.has_room_for(follower, out) {
+            return None;
+        }
+
+        let in_flight = &leadership.followers[&follower].in_flight;
+        let mut slots = None;
+        for run in leadership.runs.iter().filter(|run| run.is_old && !run.voters.contains(&follower)) {
+            let is_under_way = in_flight.carries(run.first);
+            let Some((first, _)) = slots else {
+                slots = (!is_under_way).then_some((run.first, run.last));
+                continue;
+            };
+
+            let fits = run.last < first.plus(self.config.max_slots_per_message)
+                && self.weight_of(first..=run.last) <= Limits::of(out).message;
+            if is_under_way || !fits {
+                break;
+            }
+            slots = Some((first, run.last));
+        }
+        slots
+    }
+
     /// Sends the values of these slots, for which this server has votes, or no values.
     ///
     /// Spec: MultiPaxos!SendAccept
-    pub(crate) fn send_accept(&self, to: NodeId, slots: Option<(Slot, Slot)>, out: &mut Effects<Self>) {
+    pub(crate) fn send_accept(&mut self, to: NodeId, slots: Option<(Slot, Slot)>, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         let values: Arc<[Value<_>]> = slots.map_or_else(Arc::default, |(first, last)| {
             self.persistent.votes.range(first..=last).map(|(_, vote)| vote.value.clone()).collect()
@@ -94,7 +126,13 @@ impl<S: StateMachine> MultiPaxos<S> {
             chosen: self.chosen,
             round: self.round_to_send(leadership.round),
         };
-        out.send(to, MultiPaxosMessage::Accept(accept.encode()));
+        let message = MultiPaxosMessage::Accept(accept.encode());
+        match slots {
+            Some((first, last)) => {
+                self.send_data(to, message, first..=last, self.weight_of(first..=last), out)
+            }
+            None => out.send(to, message),
+        }
     }
 
     /// Sends a follower the slots from `missing` on, unless they are already in flight.
@@ -111,7 +149,9 @@ impl<S: StateMachine> MultiPaxos<S> {
             return;
         };
         // The missing slot is already on its way.
-        if progress.helped_through.is_some_and(|through| missing <= through) {
+        if progress.helped_through.is_some_and(|through| missing <= through)
+            || progress.in_flight.carries(missing)
+        {
             return;
         }
 
@@ -128,11 +168,17 @@ impl<S: StateMachine> MultiPaxos<S> {
                 progress.grace = size / out.threshold("bytes_per_heartbeat", BYTES_PER_HEARTBEAT);
                 self.weights.due = size;
             }
-            return out.send(to, MultiPaxosMessage::Install { ballot, snapshot });
+            let slots = missing..=snapshot.through;
+            let install = MultiPaxosMessage::Install { ballot, snapshot };
+            return self.send_data(to, install, slots, self.weights.snapshot, out);
         }
 
         // The log still has the slots. One message is sent now, and the follower's reply asks for the next.
-        let last = chosen.min(missing.plus(self.config.max_slots_per_message - 1));
+        let end = chosen.min(missing.plus(self.config.max_slots_per_message - 1));
+        let votes = self.persistent.votes.range(missing..=end);
+        let needed = votes.take_while(|(slot, _)| !progress.in_flight.carries(**slot));
+        let (count, _) = fitting(needed.map(|(_, vote)| vote.value.weight()), Limits::of(out).message);
+        let last = missing.plus(count.saturating_sub(1));
         progress.helped_through = Some(last);
         self.send_accept(to, Some((missing, last)), out);
     }
@@ -153,16 +199,4 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.follow(Some(from), out);
         self.install(snapshot, out);
     }
-}
-
-/// Returns the first and last slot to resend to a follower, or `None` if a plain heartbeat is enough.
-///
-/// Only runs that were already open at the previous heartbeat are resent, as many as fit into one message.
-/// The first of them always fits, because it was proposed in one.
-fn slots_to_resend(runs: &VecDeque<Run>, follower: NodeId, max_slots: usize) -> Option<(Slot, Slot)> {
-    let unvoted = runs.iter().filter(|run| run.is_old && !run.voters.contains(&follower));
-    let first = unvoted.clone().next()?.first;
-    let fits = |last: &Slot| last.0 - first.0 < max_slots as u64;
-    let last = unvoted.map(|run| run.last).take_while(fits).last()?;
-    Some((first, last))
 }

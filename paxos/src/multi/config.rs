@@ -26,14 +26,15 @@ pub struct Config {
     /// The window α. Slot j is proposed only when slot j − α is known to be chosen, and a reconfiguration
     /// takes effect α slots after its own.
     pub window: usize,
-    /// The maximum number of slots that one message carries.
+    /// The maximum number of slots that one message carries. It also carries at most 1 MiB, or one value.
     pub max_slots_per_message: usize,
     /// The maximum number of runs of slots that the leader has proposed and not seen chosen.
     pub max_runs_in_flight: usize,
     /// A snapshot is taken when the slots executed after the last one outweigh it, and number at least this
-    /// many.
+    /// many or have 16 MiB.
     pub snapshot_every: usize,
-    /// The number of slots before a snapshot that stay in the log, for followers that lag a little.
+    /// The number of slots before a snapshot that stay in the log, for followers that lag a little. At most
+    /// 4 MiB stay, or one value.
     pub kept_behind_snapshot: usize,
     /// Enables lease reads. With `None`, a quorum confirms each read, which needs no clock. Servers may
     /// differ in this.

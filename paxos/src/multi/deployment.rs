@@ -77,6 +77,7 @@ pub(super) fn deployment<S: StateMachine>() -> Deployment<MultiPaxos<S>> {
         .reconfigures();
     deployment.report = Some(|server: &MultiPaxos<S>, _| server.status_report());
     deployment.leads = Some(MultiPaxos::is_leader);
+    deployment.request_compaction = Some(MultiPaxos::request_snapshot);
     deployment
 }
 

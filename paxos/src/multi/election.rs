@@ -27,7 +27,7 @@ use alloc::{
 };
 use core::{mem, ops::Range, time::Duration};
 
-use synod_protocol::{Effects, NodeId, StateMachine};
+use synod_protocol::{Effects, NodeId, StateMachine, flow::Limits};
 
 use crate::Ballot;
 
@@ -47,6 +47,8 @@ pub(crate) struct Candidacy<C> {
     pub(crate) promises: BTreeSet<NodeId>,
     /// For each slot after `chosen`, the reported vote with the highest ballot.
     latest: BTreeMap<Slot, Vote<C>>,
+    /// The `Prepare` has asked for the votes after this slot. A snapshot may advance `chosen` later.
+    pub(crate) asked_after: Slot,
 }
 
 /// The candidate's side.
@@ -101,6 +103,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.role = Role::Candidate(Candidacy {
             promises: BTreeSet::from([self.id]),
             latest: own_votes.map(|(slot, vote)| (*slot, vote.clone())).collect(),
+            asked_after: chosen,
         });
         out.set_timer(Timer::Election, self.election_timeout());
 
@@ -187,6 +190,11 @@ impl<S: StateMachine> MultiPaxos<S> {
     pub(crate) fn on_prepare(&mut self, from: NodeId, ballot: Ballot, chosen: Slot, out: &mut Effects<Self>) {
         self.highest = self.highest.max(ballot);
         let promised = self.promised();
+        // The candidate repeats its request while a long promise arrives, and needs more time.
+        if ballot == promised && self.role == (Role::Follower { leader: None }) {
+            out.set_timer(Timer::Election, self.election_timeout());
+        }
+
         let hears_another = self.leader().is_some_and(|leader| leader != from);
         if ballot <= promised || hears_another || self.is_bound_to_another(from, out) {
             return self.refuse(from, ballot, out);
@@ -198,11 +206,16 @@ impl<S: StateMachine> MultiPaxos<S> {
         let after = snapshot.as_ref().map_or(chosen, |snapshot| snapshot.through);
         let votes = self.persistent.votes.range(after.next()..);
         let votes: Arc<[_]> = votes.map(|(slot, vote)| (*slot, vote.clone())).collect();
+        let snapshot_bytes = if snapshot.is_some() { self.weights.snapshot } else { 0 };
+        let bytes = snapshot_bytes + votes.iter().map(|(_, vote)| vote.value.weight()).sum::<usize>();
 
         out.note(MultiPaxosEvent::Promised { ballot, votes: votes.len() as u64 });
         self.backoff.promise(promised, ballot);
         self.persistent.write(Record::Promised(ballot), out);
         out.set_timer(Timer::Election, self.election_timeout());
+        if bytes > Limits::of(out).piece {
+            out.send(from, MultiPaxosMessage::Pong { ballot });
+        }
         out.send(from, MultiPaxosMessage::Promise(Promise { ballot, votes, snapshot }));
     }
 
@@ -278,7 +291,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         let Role::Leader(leadership) = &mut self.role else { return };
         // Only an acceptor of a coming slot may remain the leader.
         if self.schedule.has(me) {
-            match leadership.contact.check(me, &self.schedule.current().quorums.phase_2) {
+            let extra_checks = leadership.pieces_under_way(Limits::of(out));
+            match leadership.contact.check(me, &self.schedule.current().quorums.phase_2, extra_checks) {
                 Support::Enough => return self.arm_check_quorum(out),
                 Support::Silent => out.note(MultiPaxosEvent::LostQuorum { ballot }),
                 Support::Stalled => out.note(MultiPaxosEvent::Stalled { ballot }),

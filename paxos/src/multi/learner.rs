@@ -2,7 +2,12 @@
 use alloc::sync::Arc;
 use core::{mem, time::Duration};
 
-use synod_protocol::{Caller, ClientId, Effects, Replicated, StateMachine, host::Host, weight};
+use synod_protocol::{
+    Caller, ClientId, Effects, Replicated, StateMachine,
+    flow::{Limits, fitting},
+    host::Host,
+    weight,
+};
 
 use super::{
     MultiPaxos, MultiPaxosEvent, Reconfiguration, Record, Request, Response, Schedule, Slot, Snapshot, Timer,
@@ -19,7 +24,13 @@ use super::{
 pub(crate) struct Weights {
     pub(crate) due: usize,
     log: usize,
+    /// The bytes of the last snapshot itself.
+    pub(crate) snapshot: usize,
 }
+
+/// A log with as many bytes as this many full messages is compacted however few slots it has. That is 16 MiB,
+/// as on a real node of Raft.
+const MESSAGES_PER_SNAPSHOT: usize = 16;
 
 /// The reasons for a snapshot that does not wait for the log to grow.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -31,6 +42,8 @@ pub(crate) struct EarlySnapshot {
     /// slot must leave the log, so that neither a later boot nor another server executes it with other
     /// `spares`.
     unchecked_change: Option<Slot>,
+    /// An operator wants all executed slots to leave the log, with the deleted values that they hold.
+    is_requested: bool,
 }
 
 impl EarlySnapshot {
@@ -59,11 +72,11 @@ impl Weights {
         state: &Replicated<S>,
         out: &Effects<MultiPaxos<S>>,
     ) -> Weights {
-        let due = match large_size(state, out) {
-            Some(size) => size / SNAPSHOT_RATE,
-            None => weight(&snapshot.image).max(out.host().map_or(0, Host::state_bytes)),
-        };
-        Weights { due, log: 0 }
+        if let Some(size) = large_size(state, out) {
+            return Weights { due: size / SNAPSHOT_RATE, log: 0, snapshot: size };
+        }
+        let size = weight(&snapshot.image).max(out.host().map_or(0, Host::state_bytes));
+        Weights { due: size, log: 0, snapshot: size }
     }
 }
 
@@ -123,8 +136,11 @@ impl<S: StateMachine> MultiPaxos<S> {
         let piece = self.config.window.max(self.config.max_slots_per_message);
         let mut executed = self.executed;
         let through = self.chosen.min(executed.plus(piece));
-        // A snapshot may have been installed since the timer was set.
+        // A snapshot may have been installed since the timer was set, or the timer is an operator's.
         if through == executed {
+            if self.early_snapshot.is_requested {
+                self.take_snapshot(out);
+            }
             return;
         }
 
@@ -215,15 +231,20 @@ impl<S: StateMachine> MultiPaxos<S> {
         let every = out.threshold("snapshot_slots", self.config.snapshot_every);
         let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(every);
         let early = mem::take(&mut self.early_snapshot);
-        // A regular snapshot needs both enough slots and enough bytes. An early one needs neither.
-        let is_due = through >= earliest && self.weights.log > self.weights.due;
+        let limits = Limits::of(out);
+        // A regular snapshot needs a log that is long, and that outweighs the last snapshot. An early one needs
+        // neither.
+        let is_long =
+            through >= earliest || self.weights.log >= limits.message.saturating_mul(MESSAGES_PER_SNAPSHOT);
+        let is_due = is_long && self.weights.log > self.weights.due;
         if !is_due && early == EarlySnapshot::default() {
             return;
         }
 
         // Some slots stay behind the snapshot for lagging followers, but an unchecked change never does.
         let min_cut = self.persistent.cut.max(early.unchecked_change.unwrap_or_default());
-        let cut = through.minus(self.config.kept_behind_snapshot).max(min_cut);
+        let kept = if early.is_requested { 0 } else { self.slots_to_keep(limits) };
+        let cut = through.minus(kept).max(min_cut);
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });
 
         let schedule = self.schedule.clone();
@@ -238,6 +259,19 @@ impl<S: StateMachine> MultiPaxos<S> {
             _ => Record::LargeSnapshot { snapshot, cut },
         };
         self.persistent.write(record, out);
+    }
+
+    /// Returns how many executed slots stay behind a snapshot: no more than can be in flight to a follower.
+    fn slots_to_keep(&self, limits: Limits) -> usize {
+        let latest = self.persistent.votes.range(..=self.chosen).rev().take(self.config.kept_behind_snapshot);
+        let (count, _) = fitting(latest.map(|(_, vote)| vote.value.weight()), limits.in_flight);
+        count
+    }
+
+    /// Makes the returned timer take a snapshot that leaves no executed slot in the log.
+    pub(crate) fn request_snapshot(&mut self) -> Timer {
+        self.early_snapshot.is_requested = self.persistent.cut < self.chosen;
+        Timer::Execute
     }
 
     /// Installs a snapshot that is ahead of this server, and marks its slots as chosen.

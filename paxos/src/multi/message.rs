@@ -40,12 +40,12 @@ pub enum MultiPaxosMessage<S: StateMachine> {
         snapshot: Arc<Snapshot<S>>,
     },
     /// The leader is alive, though its heartbeats may wait for a disk. This message waits for none, and
-    /// promises nothing.
+    /// promises nothing. A ping also goes before each long `Accept` or `Install`.
     Ping {
         /// The leader's ballot.
         ballot: Ballot,
     },
-    /// The answer to a `Ping`, which waits for no disk either.
+    /// The answer to a `Ping`, which waits for no disk either. A pong also goes before a long `Promise`.
     ///
     /// A `Ping` may leave before its ballot is durable, so after a crash an old pong may count for a ballot
     /// of the same number. That only delays the leader's stepping down: a pong confirms no vote, read or

@@ -3,7 +3,7 @@ use alloc::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::{
-    Caller, ClientId, Effects, Node, NodeId, Quorum, Replicated, Stable, StateMachine, Time,
+    Caller, ClientId, Effects, Node, NodeId, Quorum, Replicated, Stable, StateMachine, Time, flow::Limits,
 };
 
 use crate::Ballot;
@@ -80,7 +80,8 @@ pub enum Timer {
     Heartbeat,
     /// The leader checks that a quorum still answers, and steps down otherwise.
     CheckQuorum,
-    /// Fires at once. It is armed, beside the others, while a follower has chosen slots left to execute.
+    /// Fires at once. It is armed, beside the others, while a follower has chosen slots left to execute, and
+    /// when an operator asks for a snapshot.
     Execute,
 }
 
@@ -98,7 +99,9 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
     /// Small values for the size limits, which some simulated runs use to take snapshots and to reach the
     /// code for large states.
     const THRESHOLDS: &'static [(&'static str, usize)] =
-        &[("large_bytes", 1), ("bytes_per_heartbeat", 400), ("snapshot_slots", 4)];
+        &[("large_bytes", 1), ("bytes_per_heartbeat", 400), ("snapshot_slots", 4), Limits::THRESHOLD];
+
+    const KEEP_ALIVES: &'static [&'static str] = &["Ping", "Pong"];
 
     /// Restores the snapshot, and begins to execute once more what was known to be chosen after it.
     ///
@@ -170,7 +173,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
                 self.on_install(from, *ballot, snapshot, out);
             }
             MultiPaxosMessage::Ping { ballot } => self.on_ping(from, *ballot, out),
-            MultiPaxosMessage::Pong { ballot } => self.on_pong(from, *ballot),
+            MultiPaxosMessage::Pong { ballot } => self.on_pong(from, *ballot, out),
         }
     }
 

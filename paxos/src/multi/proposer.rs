@@ -6,8 +6,9 @@ use alloc::{
     vec,
     vec::Vec,
 };
+use core::hash::Hash;
 
-use synod_protocol::{Caller, Effects, NodeId, Shared, StateMachine};
+use synod_protocol::{Caller, Effects, NodeId, Shared, StateMachine, flow::Limits, weight};
 
 use super::{
     MultiPaxos, MultiPaxosEvent, MultiPaxosMessage, Record, Request, Slot, Value, Vote,
@@ -83,7 +84,15 @@ impl<C> Leadership<C> {
     }
 }
 
-impl<C> Leadership<C> {
+impl<C: Hash> Leadership<C> {
+    /// Returns the bytes of the recovered value or the waiting call that this slot would get.
+    fn next_weight(&self, slot: Slot) -> usize {
+        if slot <= self.recovered {
+            return self.latest.get(&slot).map_or(0, |vote| vote.value.weight());
+        }
+        self.queue.front().map_or(0, |(_, request)| weight(&**request))
+    }
+
     /// If no promise reported a vote for this slot, drops the later votes that no correct server can have
     /// cast. Otherwise a vote in the very last slot would make this leader fill holes forever.
     ///
@@ -166,6 +175,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         let latest_era_start = self.schedule.latest().from;
         let window = self.config.window;
         let (max_runs, max_slots) = (self.config.max_runs_in_flight, self.config.max_slots_per_message);
+        let max_bytes = Limits::of(out).message;
 
         while let Role::Leader(leadership) = &mut self.role
             && leadership.runs.len() < max_runs
@@ -174,7 +184,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             // A run ends with the window, with a full message, or with its configuration.
             let last = window_end.min(first.plus(max_slots - 1)).min(self.schedule.last_governed_with(first));
 
-            let (mut values, mut no_ops) = (Vec::new(), 0);
+            let (mut values, mut no_ops, mut bytes) = (Vec::new(), 0, 0);
             // A reconfiguration waits until the introductions of its members are executed.
             let is_due = |(_, request): &mut (Caller, Shared<Request<S::Command>>)| {
                 unknown_to_the_log(request, &self.config, &self.replicated, &self.schedule).next().is_none()
@@ -182,6 +192,10 @@ impl<S: StateMachine> MultiPaxos<S> {
             for slot in (first.0..=last.0).map(Slot) {
                 if let Some(after) = leadership.leave_out_votes(slot, window) {
                     out.note(MultiPaxosEvent::IgnoredVotes { after });
+                }
+
+                if !values.is_empty() && bytes + leadership.next_weight(slot) > max_bytes {
+                    break;
                 }
 
                 // The slot gets the first that applies: the result of phase 1, an introduction, a client's
@@ -202,13 +216,14 @@ impl<S: StateMachine> MultiPaxos<S> {
                 if value == Value::NoOp {
                     no_ops += 1;
                 }
+                bytes += value.weight();
                 values.push(value);
             }
 
             if values.is_empty() {
                 return;
             }
-            self.propose(first, values.into(), no_ops, out);
+            self.propose(first, values.into(), no_ops, bytes, out);
         }
     }
 
@@ -223,6 +238,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         first: Slot,
         values: Arc<[Value<S::Command>]>,
         no_ops: u64,
+        bytes: usize,
         out: &mut Effects<Self>,
     ) {
         let (me, ballot, chosen) = (self.id, self.promised(), self.chosen);
@@ -240,8 +256,10 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.lease_asked(out);
         self.persistent.write(Record::Voted { ballot, first, values: values.clone(), chosen }, out);
         for peer in self.peers() {
-            let accept = Phase2a { ballot, first, values: Cow::Borrowed(&values), chosen, round };
-            out.send(peer, MultiPaxosMessage::Accept(accept.encode()));
+            if self.has_room_for(peer, out) {
+                let accept = Phase2a { ballot, first, values: Cow::Borrowed(&values), chosen, round };
+                self.send_data(peer, MultiPaxosMessage::Accept(accept.encode()), first..=last, bytes, out);
+            }
         }
     }
 
@@ -263,6 +281,7 @@ impl<S: StateMachine> MultiPaxos<S> {
 
         leadership.contact.accepted_by(from);
         progress.round = progress.round.max(round.number);
+        progress.in_flight.acknowledge(&accepted);
         // A reply to a resend may cover several runs. It is a vote only for those that it covers whole.
         if let Some(slots) = first.run(count as usize) {
             let covered = |run: &&mut Run| slots.contains(&run.first) && slots.contains(&run.last);

@@ -13,11 +13,11 @@
 use alloc::collections::BTreeSet;
 use core::mem;
 
-use synod_protocol::{Effects, NodeId, Quorum, StateMachine};
+use synod_protocol::{Effects, NodeId, Quorum, StateMachine, flow::Limits};
 
 use crate::Ballot;
 
-use super::{MultiPaxos, MultiPaxosMessage, node::Role};
+use super::{MultiPaxos, MultiPaxosMessage, node::Role, proposer::Leadership};
 
 /// The maximum number of election timeouts that a candidate or leader waits for disks.
 const MAX_TIMEOUTS: u32 = 8;
@@ -49,7 +49,7 @@ pub(crate) struct Contact {
     /// The servers that sent an `Accepted` or a `Pong` since the last check.
     alive: BTreeSet<NodeId>,
     /// How many checks in a row found no quorum in `accepted`.
-    stalled_checks: u32,
+    stalled_checks: usize,
     /// The round of the latest heartbeat.
     heartbeat: u64,
 }
@@ -70,7 +70,8 @@ impl Contact {
     }
 
     /// Decides whether the leader still has a working quorum, and starts the next period of observation.
-    pub(crate) fn check(&mut self, leader: NodeId, quorum: &Quorum) -> Support {
+    /// Pongs alone suffice for `extra_checks` more checks than usual.
+    pub(crate) fn check(&mut self, leader: NodeId, quorum: &Quorum, extra_checks: usize) -> Support {
         let is_quorum =
             |heard: &BTreeSet<NodeId>| quorum.reached(|member| member == leader || heard.contains(&member));
         if !is_quorum(&mem::take(&mut self.alive)) {
@@ -83,7 +84,18 @@ impl Contact {
         } else {
             self.stalled_checks += 1;
         }
-        if self.stalled_checks < MAX_TIMEOUTS { Support::Enough } else { Support::Stalled }
+        let max_checks = MAX_TIMEOUTS as usize + extra_checks;
+        if self.stalled_checks < max_checks { Support::Enough } else { Support::Stalled }
+    }
+}
+
+impl<C> Leadership<C> {
+    /// Returns how many pieces of long messages a live follower may have to receive before it can vote. It
+    /// sends only pongs meanwhile, although no disk hangs.
+    pub(crate) fn pieces_under_way(&self, limits: Limits) -> usize {
+        let alive = self.contact.alive.iter().filter_map(|follower| self.followers.get(follower));
+        let bytes = alive.map(|progress| progress.in_flight.bytes()).max().unwrap_or(0);
+        bytes / limits.piece.max(1)
     }
 }
 
@@ -114,10 +126,11 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    pub(crate) fn on_pong(&mut self, from: NodeId, ballot: Ballot) {
-        if ballot == self.promised()
-            && let Role::Leader(leadership) = &mut self.role
-        {
+    /// To a leader, a pong answers a ping. To a candidate, it announces a long promise.
+    pub(crate) fn on_pong(&mut self, from: NodeId, ballot: Ballot, out: &mut Effects<Self>) {
+        let is_current = ballot == self.promised();
+        let Role::Leader(leadership) = &mut self.role else { return self.await_promise(out) };
+        if is_current {
             leadership.contact.alive.insert(from);
         }
     }

@@ -14,6 +14,7 @@
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
+use synod_lab_core::{LargeValues, differing};
 use synod_paxos::{
     QuorumSizes,
     multi::{self, Config, LeaseConfig, MultiPaxosEvent, Watch},
@@ -123,6 +124,14 @@ impl Simulated for MultiPaxos {
         let is_read =
             |request: &Request| matches!(request, Request::Command(command) if Store::is_read_only(command));
         Some(ConfirmedReads::new(is_read, |node| node.read_quorum().cloned()))
+    }
+
+    /// The limits are those of real nodes, divided by 128. The slowest link stands for 2 MB/s.
+    fn large_values() -> Option<LargeValues<MultiPaxosNode>> {
+        let promise = key_value::large_values()
+            .settings(&[("threshold.message_bytes", "8192"), ("threshold.large_bytes", "8192")])
+            .slowest(Duration::from_millis(500));
+        Some(promise.catches_up(|nodes| differing(nodes, |node| node.chosen().0)))
     }
 
     fn tolerance_under(load: &load::WorkloadParams, nodes: u32) -> Tolerance {
