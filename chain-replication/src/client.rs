@@ -2,10 +2,10 @@
 //! takes effect once, however often it is tried.
 //!
 //! A node forwards a call that another node must answer. If it redirected the client instead, the client
-//! would keep moving between the head for updates and the tail for reads.
+//! would keep moving between the head for updates and the tail for reads. It redirects only a large call.
 use alloc::sync::Arc;
 
-use synod_protocol::{Caller, Effects, Seen, Shared, StateMachine};
+use synod_protocol::{Caller, Effects, Seen, Shared, StateMachine, flow::Limits, weight};
 
 use crate::{Chain, Entry, event::ChainEvent, message::Body, record::Record};
 
@@ -33,6 +33,10 @@ impl<S: StateMachine> Chain<S> {
         // The client stays with the node that it asked; the call is forwarded.
         let to = if is_read { self.configuration.serving_tail() } else { self.configuration.serving_head() };
         match to {
+            // Each retry of a large update would cross a link between the servers once more.
+            Some(to) if to != self.id && weight(command) > Limits::of(out).piece => {
+                out.redirect(from, Some(to))
+            }
             Some(to) if to != self.id => {
                 self.send(to, Body::Call { caller: from, command: Shared::new(command.clone()) }, out)
             }

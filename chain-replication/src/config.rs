@@ -25,7 +25,7 @@ pub struct Config {
     pub detection_interval: Duration,
     /// A message that was not answered for this long is sent again.
     pub resend_interval: Duration,
-    /// The maximum number of entries that one message carries.
+    /// The maximum number of entries that one message carries. It also carries at most 1 MiB, or one entry.
     pub max_entries_per_update: usize,
     /// Whether a server must wait for the master's welcome even on its first disk
     /// ([`Body::Hello`](crate::Body::Hello)). A replaced disk

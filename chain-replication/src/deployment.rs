@@ -1,7 +1,10 @@
 //! Connects a chain node to the runtime of real nodes, and to tests and clients that know only its state
 //! machine.
 use alloc::{vec, vec::Vec};
-use core::mem;
+use core::{
+    hash::{Hash, Hasher},
+    mem,
+};
 
 use synod_protocol::{
     Caller, Effects, NodeId, Replicated, Stable, StateMachine,
@@ -11,6 +14,21 @@ use synod_protocol::{
 };
 
 use crate::{Chain, Config, Configurations, Index, Persistent, Reads, RoleName};
+
+/// A fact that only the status shows. No handler reads it, so nodes that differ only in it are equal, and the
+/// model checker visits them once.
+#[derive(Clone, Copy, Debug, Eq)]
+pub(crate) struct ForStatus(pub(crate) bool);
+
+impl PartialEq for ForStatus {
+    fn eq(&self, _: &ForStatus) -> bool {
+        true
+    }
+}
+
+impl Hash for ForStatus {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
 
 impl<S: StateMachine> Replica for Chain<S> {
     type Machine = S;
@@ -36,7 +54,7 @@ impl<S: StateMachine> HostedReplica for Chain<S> {
     fn progress(&self) -> Progress {
         // A server that receives a state in pieces is at index 0 until it has the last one.
         let is_whole = self.acked() > Index::ZERO || self.configuration.is_member(self.id);
-        let head = self.configuration.serving_head();
+        let head = self.configuration.serving_head().filter(|_| self.is_epoch_confirmed.0);
         Progress {
             holds_state: self.is_server(),
             position: is_whole.then_some(self.acked().0),
@@ -75,7 +93,8 @@ pub(crate) fn deployment<S: StateMachine>() -> Deployment<Chain<S>> {
     let deployment = Deployment::<Chain<S>>::new()
         .fixed("servers master least")
         .free(free)
-        .alternatives(Config::alternatives);
+        .alternatives(Config::alternatives)
+        .leads(Chain::leads);
     deployment.report(|node, config| node.status_report(config, &[config.master]))
 }
 
@@ -92,6 +111,13 @@ impl Config {
 }
 
 impl<S: StateMachine> Chain<S> {
+    /// Returns whether this server is the head of a chain that serves. After a restart that is not known until
+    /// the master has answered, because the epoch on the disk may be long over.
+    #[doc(hidden)]
+    pub fn leads(&self) -> bool {
+        self.is_epoch_confirmed.0 && self.configuration.serving_head() == Some(self.id)
+    }
+
     /// Describes a server or a master.
     #[doc(hidden)]
     pub fn status_report(&self, config: &Config, masters: &[NodeId]) -> Report {
@@ -101,10 +127,33 @@ impl<S: StateMachine> Chain<S> {
         let masters = masters.into();
         let servers = config.servers.clone();
         report.needs.push(Need::Chain { masters, servers, least: config.least, is_in_chain, last });
+        report.needs.push(Need::Neighbours(self.needed_neighbours()));
         report.snapshot_index = Some(last);
         report.awaits_admission = self.is_nobody();
+
+        if !self.is_server() {
+            report = report.role("master");
+        } else if is_in_chain && !self.is_epoch_confirmed.0 {
+            // A server that has restarted knows only the place that it had.
+            report = report.role("unconfirmed");
+            report.needs.push(Need::Unmet("it has not heard from the master since its start"));
+        } else if self.is_master() {
+            report = report.detail("master", self.id);
+        }
+
         let report = self.persistent.configurations.note_other_least(config, report);
         report.list("chain", &self.configuration().chain)
+    }
+
+    /// Lists the servers without which this one cannot commit. A joining server is among them only after the
+    /// handover.
+    fn needed_neighbours(&self) -> Vec<NodeId> {
+        if !self.configuration.is_member(self.id) {
+            return Vec::new();
+        }
+        let is_needed = |server: &NodeId| self.configuration.is_member(*server) || self.has_handed_over();
+        let successor = self.successor().filter(is_needed);
+        self.configuration.predecessor(self.id).into_iter().chain(successor).collect()
     }
 }
 

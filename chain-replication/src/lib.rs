@@ -98,6 +98,7 @@ pub use node::{Chain, Timer};
 
 mod client;
 mod update;
+mod flow_control;
 mod read;
 mod reconfigure;
 

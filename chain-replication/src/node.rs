@@ -6,10 +6,11 @@ use alloc::{
 };
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Caller, Effects, Node, NodeId, Replicated, Stable, StateMachine, Time};
+use synod_protocol::{Caller, Effects, Node, NodeId, Replicated, Stable, StateMachine, Time, flow::Limits};
 
 use crate::{
     Config, Configuration, Detector, Entry, Epoch, Index, Reads, RoleName,
+    deployment::ForStatus,
     event::{ChainEvent, View},
     master::Master as _,
     message::{Body, ChainMessage},
@@ -40,6 +41,8 @@ pub struct Chain<S: StateMachine> {
     pub(crate) reads: WaitingReads<S::Command>,
     /// How many heartbeats were sent since the master was last heard.
     unanswered: u32,
+    /// Whether this server has run without a break since the master named its epoch as the latest.
+    pub(crate) is_epoch_confirmed: ForStatus,
     /// The clock's reading at boot, if the disk had no name then. It serves as the nonce of the request for a
     /// name, but an earlier boot may have had the same reading.
     pub(crate) booted_at: Time,
@@ -80,7 +83,10 @@ impl<S: StateMachine> Node for Chain<S> {
         ("early_updates", 2),
         ("kept_messages", 1),
         ("waiting_reads", 2),
+        Limits::THRESHOLD,
     ];
+
+    const KEEP_ALIVES: &'static [&'static str] = &["Heartbeat"];
 
     /// A server that restarts has the role and the epoch that it had before. If the master has excluded it
     /// since, the servers of the later epoch ignore it, and it will hear of the new configuration.
@@ -114,6 +120,7 @@ impl<S: StateMachine> Node for Chain<S> {
             early: BTreeMap::new(),
             reads: WaitingReads::default(),
             unanswered: 0,
+            is_epoch_confirmed: ForStatus(id == config.master),
             booted_at,
             disks_replaced,
             detector: (id == config.master).then(Detector::default),
@@ -175,6 +182,13 @@ impl<S: StateMachine> Node for Chain<S> {
             Body::Piece(_) | Body::Received { .. } => self.on_link(from, message, out),
             Body::VersionQuery { .. } | Body::Version { .. } => self.on_link(from, message, out),
             _ => out.note(ChainEvent::IgnoredNonsense { from }),
+        }
+
+        // A master that is a server too also sends updates, which say nothing of the latest epoch.
+        let is_announcement =
+            matches!(body, Body::Configured(_) | Body::Welcome { .. } | Body::Confirmed { .. });
+        if by_master && is_announcement && *epoch == self.epoch() {
+            self.is_epoch_confirmed = ForStatus(true);
         }
     }
 

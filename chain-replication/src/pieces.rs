@@ -16,7 +16,7 @@
 use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{ClientId, Effects, NodeId, Replicated, StateMachine, fill_piece};
+use synod_protocol::{ClientId, Effects, NodeId, Replicated, StateMachine, fill_piece, weight};
 
 use crate::{Body, Chain, ChainEvent, Entry, Index, Record};
 
@@ -39,6 +39,13 @@ pub struct StatePiece<S: StateMachine> {
     pub sessions: Vec<(ClientId, u64, S::Output)>,
     /// The updates that follow `index`. Only the last piece has them, and it carries no commands or sessions.
     pub entries: Option<Arc<[Entry<S::Command>]>>,
+}
+
+impl<S: StateMachine> StatePiece<S> {
+    fn weight(&self) -> usize {
+        let entries = self.entries.iter().flat_map(|entries| entries.iter());
+        weight(&self.commands) + weight(&self.sessions) + entries.map(Entry::weight).sum::<usize>()
+    }
 }
 
 /// The state that a tail is sending.
@@ -97,7 +104,7 @@ impl<S: StateMachine> Chain<S> {
         if transfer.piece.number == 0 {
             transfer.cut(0, out);
         }
-        self.send(joining, Body::Piece(transfer.piece.clone()), out);
+        self.send_data(joining, Body::Piece(transfer.piece.clone()), transfer.piece.weight(), out);
         self.transfer = Some(transfer);
     }
 
@@ -127,6 +134,9 @@ impl<S: StateMachine> Chain<S> {
     /// restarts begins again, and late pieces may advance it. If the receipt itself was late, the next one
     /// corrects it.
     pub(crate) fn on_received(&mut self, from: NodeId, index: Index, pieces: u64, out: &mut Effects<Self>) {
+        if self.configuration.is_joining(from) {
+            self.link.in_flight.note_answer();
+        }
         let Some(transfer) = &mut self.transfer else { return };
         if !self.configuration.is_joining(from) || transfer.piece.index != index {
             return;
@@ -139,9 +149,10 @@ impl<S: StateMachine> Chain<S> {
 
         transfer.cut(wanted, out);
         let piece = transfer.piece.clone();
+        let bytes = piece.weight();
         // This counts as progress, so the next resend timer does not repeat the piece.
         self.link.moved = true;
-        self.send(from, Body::Piece(piece), out);
+        self.send_data(from, Body::Piece(piece), bytes, out);
     }
 
     pub(crate) fn end_transfer(&mut self, out: &mut Effects<Self>) {

@@ -30,7 +30,7 @@
 use alloc::{collections::VecDeque, sync::Arc};
 use core::cmp::Ordering;
 
-use synod_protocol::{Effects, Image, NodeId, StateMachine, Time};
+use synod_protocol::{Effects, Image, NodeId, StateMachine, Time, weight};
 
 use crate::{
     Chain, Configuration, Entry, Index, event::ChainEvent, message::Body, record::Record, update::Link,
@@ -154,7 +154,8 @@ impl<S: StateMachine> Chain<S> {
         let index = self.acked();
         let image = Arc::new(self.replicated().image());
         let entries = self.persistent.sent.iter().cloned().collect();
-        self.send(joining, Body::State { index, image, entries }, out);
+        let bytes = weight(&image) + self.sent().map(Entry::weight).sum::<usize>();
+        self.send_data(joining, Body::State { index, image, entries }, bytes, out);
     }
 
     /// Starts the first catch-up round, when the current state is sent to the joining server. From now on the

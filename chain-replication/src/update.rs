@@ -8,7 +8,7 @@
 //! ```
 //!
 //! Links lose and reorder messages, so updates carry their index. Each server takes them in order, and
-//! buffers early ones until the gap is filled. Unacknowledged updates are resent.
+//! buffers early ones until the gap is filled. Unacknowledged updates are resent (`flow_control`).
 //!
 //! A tail answers updates without asking the master, even if its epoch has ended without its knowledge. This
 //! is safe because its predecessors logged these updates before forwarding them in the same epoch. Every
@@ -17,10 +17,14 @@
 //! why the old tail hands over (`reconfigure`).
 use alloc::{sync::Arc, vec::Vec};
 
-use synod_protocol::{Effects, NodeId, Seen, StateMachine};
+use synod_protocol::{
+    Effects, NodeId, Seen, StateMachine,
+    flow::{Limits, fitting},
+};
 
 use crate::{
-    Chain, Entry, Index, event::ChainEvent, message::Body, node::Timer, reconfigure::CatchUp, record::Record,
+    Chain, Entry, Index, event::ChainEvent, flow_control::InFlight, message::Body, node::Timer,
+    reconfigure::CatchUp, record::Record,
 };
 
 /// The progress of a server's successor in this epoch.
@@ -30,6 +34,7 @@ pub(crate) struct Link {
     pub(crate) has: Option<Index>,
     /// The last update that was sent to the successor.
     pub(crate) sent: Index,
+    pub(crate) in_flight: InFlight,
     /// Whether the successor or the tail has advanced since the last `Timer::Resend`. A reply alone is not
     /// enough: the successor may lack an update, and report that again and again.
     pub(crate) moved: bool,
@@ -110,7 +115,7 @@ impl<S: StateMachine> Chain<S> {
         entries
     }
 
-    /// Sends what the successor was not sent yet, as far as one message carries.
+    /// Sends what the successor was not sent yet, as far as one message carries and its window allows.
     ///
     /// Spec: ChainReplication!SendUpdate
     pub(crate) fn send_on(&mut self, out: &mut Effects<Self>) {
@@ -118,22 +123,32 @@ impl<S: StateMachine> Chain<S> {
         if self.link.has.is_none() && self.configuration.joining == Some(to) {
             return; // The joining server has not confirmed that it has the state.
         }
+        let limits = Limits::of(out);
+        if !self.link.in_flight.has_room(limits) {
+            return;
+        }
+
         let from = self.link.sent;
-        let Some(entries) = self.entries_after(from).filter(|entries| !entries.is_empty()) else { return };
-        self.link.sent = from.plus(entries.len());
-        self.send(to, Body::Update { first: from.next(), entries }, out);
+        let Some(unsent) = self.entries_after(from) else { return };
+        let (count, bytes) = fitting(unsent.clone().map(Entry::weight), limits.message);
+        if count == 0 {
+            return;
+        }
+        let entries = unsent.take(count).cloned().collect();
+        self.link.sent = from.plus(count);
+        self.send_data(to, Body::Update { first: from.next(), entries }, bytes, out);
     }
 
-    /// Returns the updates after `index`, as many as one message carries; `None` if some of them survive only
-    /// as part of the state.
-    fn entries_after(&self, index: Index) -> Option<Arc<[Entry<S::Command>]>> {
+    /// Returns the updates after `index`, up to the number that one message may carry; `None` if some of them
+    /// survive only as part of the state.
+    fn entries_after(&self, index: Index) -> Option<impl Iterator<Item = &Entry<S::Command>> + Clone> {
         // `kept` holds the updates that end at `acked`, and `sent` holds those after it.
         let begin = Index(self.acked().0.checked_sub(self.kept.len() as u64)?);
         if index < begin {
             return None;
         }
         let all = self.kept.iter().chain(&self.persistent.sent);
-        Some(all.skip(index.since(begin)).take(self.config.max_entries_per_update).cloned().collect())
+        Some(all.skip(index.since(begin)).take(self.config.max_entries_per_update))
     }
 
     /// Sends the predecessor the progress of the tail and of this server.
@@ -208,6 +223,7 @@ impl<S: StateMachine> Chain<S> {
         if self.successor() != Some(from) || has > self.last() || acked > has {
             return out.note(ChainEvent::IgnoredNonsense { from });
         }
+        self.link.in_flight.acknowledge(has);
         // This Ack is for an older copy of the state, which the transfer in progress replaces.
         if self.replaces_copy(has) {
             return;
@@ -215,8 +231,10 @@ impl<S: StateMachine> Chain<S> {
 
         if self.link.has.is_none() {
             // This is the successor's first message in this epoch. Updates that were sent before it may be
-            // lost (§3.4.2).
-            self.link.sent = has;
+            // lost (§3.4.2), and a probe will show whether long ones are.
+            if self.link.in_flight.is_empty() {
+                self.link.sent = has;
+            }
             self.end_transfer(out);
         }
         // Acks may be reordered, so the recorded progress only grows.
@@ -259,6 +277,9 @@ impl<S: StateMachine> Chain<S> {
             self.send(self.config.master, Body::Joined, out);
         }
 
+        if self.link.in_flight.is_under_way(moved) {
+            return self.probe(to, out);
+        }
         // The link has made progress since the last timer, so nothing is presumed lost.
         if moved {
             return;

@@ -20,7 +20,8 @@
 use std::{collections::BTreeSet, marker::PhantomData, time::Duration};
 
 use synod_chain_replication::{ChainEvent, Config, Reads, RoleName, Watch};
-use synod_kv::Store;
+use synod_kv::{Command, Store};
+use synod_lab_core::LargeValues;
 use synod_protocol::{
     Algorithm, Effect, Node, NodeId, Note, Quorum, StateMachine,
     deployment::{Deployment, Report},
@@ -151,6 +152,10 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         Some(ConfirmedReads::new(Store::is_read_only, master))
     }
 
+    fn large_values() -> Option<LargeValues<ChainNode>> {
+        Some(large_values().catches_up(|nodes| nodes.iter().find_map(|(_, node)| lag(node))))
+    }
+
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
     fn tolerance(nodes: u32) -> Tolerance {
@@ -218,6 +223,28 @@ impl<R: Answered> Simulated for ChainReplication<R> {
     fn deployment() -> Deployment<Self::Node> {
         ChainNode::default_deployment().report(|node, config| report(node, config, &[config.master]))
     }
+}
+
+/// Promises progress under the limits of real nodes, divided by 128. The slowest link stands for 2 MB/s.
+#[doc(hidden)]
+pub fn large_values<N: Node<Request = Command>>() -> LargeValues<N> {
+    key_value::large_values()
+        .settings(&[
+            ("threshold.message_bytes", "8192"),
+            ("threshold.large_bytes", "65536"),
+            ("threshold.piece_bytes", "8192"),
+        ])
+        .slowest(Duration::from_millis(500))
+}
+
+/// Describes a server that has yet to join the chain, or to learn that all its updates are committed.
+#[doc(hidden)]
+pub fn lag(node: &ChainNode) -> Option<String> {
+    let id = node.id();
+    if !node.is_master() && !node.configuration().is_member(id) {
+        return Some(format!("{id} is not in the chain"));
+    }
+    (node.acked() < node.last()).then(|| format!("{id} waits for the tail after update {}", node.acked()))
 }
 
 fn has_rejoined(node: &ChainNode) -> bool {

@@ -18,6 +18,8 @@
 //!
 //! Clients use the common workload of the store (`key_value.rs`).
 use synod_chain_replication::{self as chain, RoleName};
+use synod_chain_replication_lab::chain::{lag, large_values};
+use synod_lab_core::LargeValues;
 use synod_protocol::{
     Algorithm, Effect, Input, NodeId, Note, StepKind,
     deployment::{Deployment, Report},
@@ -115,6 +117,10 @@ impl Simulated for ChainRaft {
         summary: ChainRaftSummary::default(),
         narrator: ChainRaftNarrator::default(),
         has_rejoined: has_rejoined,
+    }
+
+    fn large_values() -> Option<LargeValues<ChainRaftNode>> {
+        Some(large_values().catches_up(|nodes| nodes.iter().find_map(|(_, node)| lag(node.chain()?))))
     }
 
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
@@ -241,6 +247,10 @@ impl Simulated for ChainRaft {
                 let chains = config.chain.alternatives().into_iter();
                 chains.map(|chain| Config { chain, ..config.clone() }).collect()
             })
+            .leads(|node| {
+                node.chain().is_some_and(chain::Chain::leads)
+                    || node.master().is_some_and(raft::Raft::is_leader)
+            })
             .report(report)
     }
 }
@@ -251,11 +261,13 @@ fn report(node: &ChainRaftNode, config: &Config) -> Report {
         (Some(master), _) => {
             let role = if master.is_leader() { "leading master" } else { "master" };
             let report = synod_raft_lab::raft::report(master).role(role);
-            master.state_machine().note_other_least(&config.chain, report)
+            let decided = master.state_machine();
+            decided.note_other_least(&config.chain, report).list("chain", &decided.current.chain)
         }
         (_, Some(server)) => {
-            synod_chain_replication_lab::chain::report(server, &config.chain, &config.masters.members)
-                .role(server.role())
+            let report =
+                synod_chain_replication_lab::chain::report(server, &config.chain, &config.masters.members);
+            if report.role.is_some() { report } else { report.role(server.role()) }
         }
         (None, None) => Report::new(),
     }
