@@ -6,12 +6,12 @@
 use std::{collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
-use synod_protocol::{Caller, DiskId, Loss, NodeId, PacketId, Place, Time, deployment::Report};
+use synod_protocol::{Caller, DiskId, Loss, NodeId, PacketId, Place, Time, deployment::Report, flow::Limits};
 use synod_runtime_log::frame;
 
 use crate::{
     Boot, Context, DecodedRequest, Encode, EncodeParts, Machine, Parcel, ReplicaMachine, Status, Wire,
-    fragments::{self, Fragments},
+    fragments::{self, DueParcel, Fragments, KeepAlive},
     hosted::{AnyAnswer, AnyMessage, BootInputs, DriverStep, Effects, Hosted, Input, StepLog},
     packet,
 };
@@ -33,6 +33,8 @@ pub(crate) struct Driver {
     /// The transfers of messages that are too long for one parcel. The receiver acknowledges their fragments
     /// with receipts.
     fragments: Fragments,
+    /// The last output, if it was a keep-alive, with its receiver and the number of its step.
+    keep_alive: Option<((NodeId, u64), KeepAlive)>,
     /// How many records are durable.
     synced: u64,
     /// Outputs that wait, oldest first.
@@ -71,6 +73,7 @@ struct Output {
     index: u32,
     /// The output is sent once this number of records is durable.
     after_records: u64,
+    is_early: bool,
     content: OutputContent,
 }
 
@@ -83,12 +86,18 @@ impl Effects for CollectedEffects {
     fn send(&mut self, index: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool) {
         let after_records = if is_early { 0 } else { self.written };
         let content = OutputContent::Message(to, message);
-        self.outputs.push_back(Output { cause: self.cause, index, after_records, content });
+        self.outputs.push_back(Output { cause: self.cause, index, after_records, is_early, content });
     }
 
     fn reply(&mut self, index: u32, caller: Caller, answer: AnyAnswer) {
         let content = OutputContent::Answer(caller, answer);
-        self.outputs.push_back(Output { cause: self.cause, index, after_records: self.written, content });
+        self.outputs.push_back(Output {
+            cause: self.cause,
+            index,
+            after_records: self.written,
+            is_early: false,
+            content,
+        });
     }
 
     fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>) -> Result<(), String>) -> usize {
@@ -143,6 +152,7 @@ impl Driver {
             elections_won: 0,
             effects,
             fragments: Fragments::default(),
+            keep_alive: None,
             synced: records,
             waiting: VecDeque::new(),
             to_itself: VecDeque::new(),
@@ -185,30 +195,29 @@ impl Driver {
         self.node.emit(&mut self.steps, DriverStep::Dropped { packet, why });
     }
 
-    fn send_output(&mut self, Output { cause, index, content, .. }: Output, wire: &mut dyn Wire) {
+    fn send_output(&mut self, Output { cause, index, is_early, content, .. }: Output, wire: &mut dyn Wire) {
         let to = match &content {
             OutputContent::Message(to, _) => Place::Node(*to),
             OutputContent::Answer(caller, _) => Place::Client(caller.client),
         };
         let packet = self.next_packet();
         let context = self.node.emit(&mut self.steps, DriverStep::Sent { packet, to, cause, effect: index });
-        let life = self.life;
-        let sequence = self.sequence;
-        let parcel =
-            move |kind: &'static str, payload| Parcel { life, sequence, kind: kind.into(), context, payload };
-        // A payload includes field names only for a peer that `reads_names`, which one of an earlier release
-        // does not.
+        let parcel = |kind: &'static str, payload| Parcel {
+            life: self.life,
+            sequence: self.sequence,
+            kind: kind.into(),
+            context,
+            payload,
+        };
+
         let sent = match content {
             OutputContent::Message(to, message) if to == self.steps.id => {
                 return self.to_itself.push_back((packet, context, message));
             }
-            OutputContent::Message(to, message) if message.is_long() => {
-                let with_names = wire.reads_names(to);
-                let encode = move || parcel(message.kind(), message.encode(with_names));
-                self.fragments.send(self.steps.now, to, Box::new(encode))
-            }
+            OutputContent::Message(to, _) if !is_early && self.fragments.blocks(to) => Err(Loss::Lost),
             OutputContent::Message(to, message) => {
-                wire.send(to, parcel(message.kind(), message.encode(wire.reads_names(to))))
+                let empty = parcel(message.kind(), Vec::new());
+                self.send_message(to, cause, message, empty, wire)
             }
             // If the client is connected to another node, that node relays the answer.
             OutputContent::Answer(caller, answer) if caller.via == self.steps.id => {
@@ -224,6 +233,46 @@ impl Driver {
         }
     }
 
+    /// Encodes a message of the step `cause` into the empty parcel, and sends that whole or in fragments.
+    fn send_message(
+        &mut self,
+        to: NodeId,
+        cause: u64,
+        message: Box<dyn AnyMessage>,
+        empty: Parcel,
+        wire: &mut dyn Wire,
+    ) -> Result<(), Loss> {
+        let now = self.steps.now;
+        let keep_alive = match self.keep_alive.take() {
+            Some((of, keep_alive)) if of == (to, cause) && wire.takes_pieces(to) => Some(keep_alive),
+            _ => None,
+        };
+
+        // A payload includes field names only for a peer that `reads_names`, which one of an earlier release
+        // does not.
+        let with_names = wire.reads_names(to);
+        if message.is_long() {
+            let encode = Box::new(move || Parcel { payload: message.encode(with_names), ..empty });
+            return self.fragments.send(now, to, || fragments::Message::encode(encode), keep_alive);
+        }
+
+        let parcel = Parcel { payload: message.encode(with_names), ..empty };
+        let is_one_piece = parcel.payload.len() <= Limits::PIECE_BYTES;
+        if keep_alive.is_some() && !is_one_piece {
+            self.fragments.send(now, to, || Ok(fragments::Message::Encoded(parcel)), keep_alive)?;
+            self.send_fragments(wire);
+            return Ok(());
+        }
+
+        let kind = message.kind();
+        if is_one_piece && self.node.keep_alives().contains(&kind) {
+            let packet = packet(self.steps.id, self.life, parcel.sequence);
+            self.keep_alive =
+                Some(((to, cause), KeepAlive { packet, kind, payload: parcel.payload.clone() }));
+        }
+        wire.send(to, parcel)
+    }
+
     /// Answers a client that is connected to this node. If the client has gone, the answer counts as dropped.
     /// A typed client decodes the answer to the algorithm's Rust type, and so needs an encoding that
     /// preserves the exact value.
@@ -235,11 +284,15 @@ impl Driver {
         }
     }
 
-    /// Sends the fragments and receipts that are due. They are not steps of the node, but they use sequence
-    /// numbers, which must ascend.
+    /// Sends the fragments, receipts and copies of keep-alives that are due. They are not steps of the node, but
+    /// they use sequence numbers, which must ascend.
     fn send_fragments(&mut self, wire: &mut dyn Wire) {
-        for (to, kind, payload) in self.fragments.due(self.steps.now) {
-            self.sequence += 1;
+        for DueParcel { to, kind, payload, copy_of } in self.fragments.due(self.steps.now) {
+            let twin = self.next_packet();
+            if let Some(packet) = copy_of {
+                self.node.emit(&mut self.steps, DriverStep::Duplicated { packet, twin });
+            }
+
             let parcel = Parcel {
                 life: self.life,
                 sequence: self.sequence,
@@ -344,6 +397,10 @@ impl Machine for Driver {
             self.node.emit(&mut self.steps, DriverStep::Called { packet, caller, request: &request, parent });
         let input = if asks_for_read_index { Input::ReadIndex } else { Input::Request };
         self.handle(input(packet, caller, request), call, wire);
+    }
+
+    fn request_compaction(&mut self, now: Time) {
+        self.node.request_compaction(now);
     }
 
     /// Tells the tracer the gRPC method of the next request.

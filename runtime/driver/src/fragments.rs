@@ -1,15 +1,19 @@
 //! Splits a real node's message into fragments if it is too long to send in one piece, and reassembles it at
 //! the receiver.
 //!
-//! Another thread encodes the message. Each fragment waits for the receipt of the one before, so that other
-//! messages pass in between. One long message at a time is in flight to a peer, and further ones are lost
-//! meanwhile, which algorithms tolerate: they are mostly the same state, sent again.
+//! Another thread encodes a very long message. One transfer at a time is in progress to a peer, and further
+//! ones are lost meanwhile, which algorithms tolerate: they are mostly the same state, sent again.
+//!
+//! | the message | fragments | ahead of their receipts | other messages meanwhile |
+//! |---|---|---|---|
+//! | follows a [keep-alive](synod_protocol::Node::KEEP_ALIVES) | 64 KiB, with a copy of that between them | 4 MiB | are lost, so that none overtakes it |
+//! | is any other above 48 MiB | 2 MiB | one | pass in between |
 //!
 //! The sender's incarnation (`life`) and a `sequence` number identify a message, and a receipt is those two
 //! with the number of bytes received.
-use std::{collections::BTreeMap, sync::mpsc, thread, time::Duration};
+use std::{collections::BTreeMap, ops::Range, sync::mpsc, thread, time::Duration};
 
-use synod_protocol::{Loss, NodeId, Time};
+use synod_protocol::{Loss, NodeId, PacketId, Time, flow::Limits};
 use synod_runtime_log::{codec, frame};
 
 use crate::{Context, Parcel};
@@ -23,6 +27,8 @@ pub(crate) const MAX_UNFRAGMENTED_BYTES: u64 = 48 << 20;
 /// The maximum size of a record. No receiver could store a longer message.
 const MAX_BYTES: u64 = u32::MAX as u64;
 const FRAGMENT_BYTES: usize = 2 << 20;
+/// A message with a keep-alive is sent this far ahead of its receipts. Most are shorter, and so leave at once.
+const WINDOW_BYTES: usize = 4 << 20;
 
 /// A transfer without progress for this long has lost a parcel, or its peer.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,65 +45,126 @@ type FragmentHeader = (u64, String, String, u64, usize);
 /// The sender's incarnation, the message's sequence, and the number of bytes received.
 type Receipt = (u64, u64, usize);
 
-/// The transfers by peer, each with the time of its last progress.
+/// The transfers by peer. An incoming one has the time of its last progress.
 #[derive(Default)]
 pub(crate) struct Fragments {
-    outgoing: BTreeMap<NodeId, (Time, Outgoing)>,
+    outgoing: BTreeMap<NodeId, Outgoing>,
     incoming: BTreeMap<NodeId, (Time, Parcel)>,
-    /// The receiver, kind and payload of each parcel that is ready to leave.
-    outbox: Vec<(NodeId, &'static str, Vec<u8>)>,
+    outbox: Vec<DueParcel>,
 }
 
-enum Outgoing {
+/// A parcel that is ready to leave, but has no sequence number yet.
+pub(crate) struct DueParcel {
+    pub(crate) to: NodeId,
+    pub(crate) kind: &'static str,
+    pub(crate) payload: Vec<u8>,
+    /// The packet of the keep-alive that this parcel repeats.
+    pub(crate) copy_of: Option<PacketId>,
+}
+
+/// A keep-alive that the node has sent.
+pub(crate) struct KeepAlive {
+    pub(crate) packet: PacketId,
+    pub(crate) kind: &'static str,
+    pub(crate) payload: Vec<u8>,
+}
+
+struct Outgoing {
+    last_progress: Time,
+    message: Message,
+    keep_alive: Option<KeepAlive>,
+    /// The bytes of the payload that were sent, and those that the peer has acknowledged.
+    sent: usize,
+    received: usize,
+}
+
+pub(crate) enum Message {
     Encoding(mpsc::Receiver<Parcel>),
-    /// The receipt for the bytes up to `sent` is awaited.
-    Sending {
-        parcel: Parcel,
-        sent: usize,
-    },
+    Encoded(Parcel),
+}
+
+impl Message {
+    /// Runs `encode` on a new thread.
+    pub(crate) fn encode(encode: Box<dyn FnOnce() -> Parcel + Send>) -> Result<Message, Loss> {
+        let (done, encoded) = mpsc::channel();
+        thread::Builder::new().spawn(move || drop(done.send(encode()))).map_err(|_| Loss::Lost)?;
+        Ok(Message::Encoding(encoded))
+    }
+}
+
+impl Outgoing {
+    /// Adds the fragments that the window allows to the outbox. Returns whether the transfer goes on.
+    fn advance(&mut self, now: Time, to: NodeId, outbox: &mut Vec<DueParcel>) -> bool {
+        if let Message::Encoding(encoded) = &self.message {
+            match encoded.try_recv() {
+                Ok(parcel) => self.message = Message::Encoded(parcel),
+                Err(error) => return error == mpsc::TryRecvError::Empty,
+            }
+            self.last_progress = now;
+        }
+        let Message::Encoded(parcel) = &self.message else { return true };
+
+        let (fragment_bytes, window) = match self.keep_alive {
+            Some(_) => (Limits::PIECE_BYTES, WINDOW_BYTES),
+            None => (FRAGMENT_BYTES, FRAGMENT_BYTES),
+        };
+        let length = parcel.payload.len();
+        while self.sent < length && self.sent - self.received < window {
+            let end = length.min(self.sent + fragment_bytes);
+            outbox.push(DueParcel {
+                to,
+                kind: FRAGMENT,
+                payload: fragment(parcel, self.sent..end),
+                copy_of: None,
+            });
+            self.sent = end;
+            if let Some(KeepAlive { packet, kind, payload }) = &self.keep_alive
+                && end < length
+            {
+                outbox.push(DueParcel { to, kind, payload: payload.clone(), copy_of: Some(*packet) });
+            }
+        }
+
+        // Later messages queue behind the last fragment, so a transfer with a keep-alive needs no last receipt.
+        let is_over = self.sent == length && self.keep_alive.is_some();
+        !is_over && now < self.last_progress.after(TIMEOUT)
+    }
 }
 
 impl Fragments {
-    /// Starts a transfer by running `encode` on a new thread. A later call of `due` returns the first
-    /// fragment.
+    /// Starts the transfer of the message that the function makes. The next call of `due` returns the first
+    /// fragments, if the message is encoded by then.
     ///
     /// # Errors
-    /// Another long message is in flight to this peer, or no thread can be started.
+    /// Another transfer is in progress to this peer, or no thread can be started.
     pub(crate) fn send(
         &mut self,
         now: Time,
         to: NodeId,
-        encode: Box<dyn FnOnce() -> Parcel + Send>,
+        message: impl FnOnce() -> Result<Message, Loss>,
+        keep_alive: Option<KeepAlive>,
     ) -> Result<(), Loss> {
         if self.outgoing.contains_key(&to) {
             return Err(Loss::Lost);
         }
-        let (done, encoded) = mpsc::channel();
-        thread::Builder::new().spawn(move || drop(done.send(encode()))).map_err(|_| Loss::Lost)?;
-        self.outgoing.insert(to, (now, Outgoing::Encoding(encoded)));
+        let outgoing = Outgoing { last_progress: now, message: message()?, keep_alive, sent: 0, received: 0 };
+        self.outgoing.insert(to, outgoing);
         Ok(())
+    }
+
+    /// Returns whether a message to this peer would overtake one that must not be overtaken.
+    pub(crate) fn blocks(&self, to: NodeId) -> bool {
+        self.outgoing.get(&to).is_some_and(|outgoing| outgoing.keep_alive.is_some())
     }
 
     pub(crate) fn end_transfer(&mut self, to: NodeId) {
         self.outgoing.remove(&to);
     }
 
-    /// Returns the receiver, the kind and the payload of each parcel that is to leave now.
-    pub(crate) fn due(&mut self, now: Time) -> Vec<(NodeId, &'static str, Vec<u8>)> {
+    /// Returns the parcels that are to leave now.
+    pub(crate) fn due(&mut self, now: Time) -> Vec<DueParcel> {
         self.incoming.retain(|_, (last_progress, _)| now < last_progress.after(TIMEOUT));
-        self.outgoing.retain(|to, (last_progress, outgoing)| match outgoing {
-            Outgoing::Encoding(encoded) => match encoded.try_recv() {
-                Ok(parcel) => {
-                    let (fragment, sent) = fragment(&parcel, 0);
-                    self.outbox.push((*to, FRAGMENT, fragment));
-                    *last_progress = now;
-                    *outgoing = Outgoing::Sending { parcel, sent };
-                    true
-                }
-                Err(error) => error == mpsc::TryRecvError::Empty,
-            },
-            Outgoing::Sending { .. } => now < last_progress.after(TIMEOUT),
-        });
+        self.outgoing.retain(|to, outgoing| outgoing.advance(now, *to, &mut self.outbox));
         std::mem::take(&mut self.outbox)
     }
 
@@ -159,35 +226,34 @@ impl Fragments {
     fn acknowledge(&mut self, to: NodeId, receipt: Receipt) {
         let mut payload = Vec::new();
         codec::write_compact(&mut payload, &receipt);
-        self.outbox.push((to, RECEIPT, payload));
+        self.outbox.push(DueParcel { to, kind: RECEIPT, payload, copy_of: None });
     }
 
     fn on_receipt(&mut self, now: Time, from: NodeId, (incarnation, sequence, received): Receipt) {
-        let Some((last_progress, Outgoing::Sending { parcel, sent })) = self.outgoing.get_mut(&from) else {
-            return;
-        };
+        let Some(outgoing) = self.outgoing.get_mut(&from) else { return };
+        let Message::Encoded(parcel) = &outgoing.message else { return };
         if (incarnation, sequence) != (parcel.life, parcel.sequence) {
             return;
         }
+
         // The transfer ends if the peer has lost its earlier fragments, or has the whole message.
-        if received != *sent || received == parcel.payload.len() {
+        let is_progress = outgoing.received < received && received <= outgoing.sent;
+        if !is_progress || received == parcel.payload.len() {
             return self.end_transfer(from);
         }
-        let (next, end) = fragment(parcel, received);
-        *last_progress = now;
-        *sent = end;
-        self.outbox.push((from, FRAGMENT, next));
+        outgoing.last_progress = now;
+        outgoing.received = received;
     }
 }
 
-/// Returns the fragment at this offset, and where it ends.
-fn fragment(parcel: &Parcel, offset: usize) -> (Vec<u8>, usize) {
+/// Returns the fragment with these bytes of the payload.
+fn fragment(parcel: &Parcel, range: Range<usize>) -> Vec<u8> {
     let Parcel { sequence, kind, context, payload, .. } = parcel;
     let traceparent = context.as_ref().map(ToString::to_string).unwrap_or_default();
-    let header: FragmentHeader = (*sequence, kind.to_string(), traceparent, payload.len() as u64, offset);
+    let header: FragmentHeader =
+        (*sequence, kind.to_string(), traceparent, payload.len() as u64, range.start);
     let mut bytes = Vec::new();
-    let end = payload.len().min(offset + FRAGMENT_BYTES);
     frame::append(&mut bytes, HEADER_FRAME_NUMBER, |bytes| codec::write_compact(bytes, &header));
-    bytes.extend_from_slice(&payload[offset..end]);
-    (bytes, end)
+    bytes.extend_from_slice(&payload[range]);
+    bytes
 }

@@ -45,6 +45,9 @@ pub(crate) trait Hosted {
     /// Disarms the timer that is due first, for [`Input::Timer`]. No timer is taken twice in a tick.
     fn take_due_timer(&mut self, now: Time) -> bool;
     fn next_timer(&self) -> Option<Time>;
+    /// Arms the timer by which the node compacts its log, if it has one.
+    fn request_compaction(&mut self, now: Time);
+    fn keep_alives(&self) -> &'static [&'static str];
 
     fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String>;
     /// Parses a client's request, and refuses one that the log could not store.
@@ -151,6 +154,7 @@ pub(crate) enum Input {
 pub(crate) enum DriverStep<'a> {
     Sent { packet: PacketId, to: Place, cause: u64, effect: u32 },
     Dropped { packet: PacketId, why: Loss },
+    Duplicated { packet: PacketId, twin: PacketId },
     Synced { records: u64 },
     Called { packet: PacketId, caller: Caller, request: &'a AnyRequest, parent: Option<Context> },
     Returned { packet: PacketId, caller: Caller, answer: &'a AnyAnswer },
@@ -369,13 +373,14 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     fn emit(&mut self, steps: &mut StepLog, what: DriverStep<'_>) -> Option<Context> {
         let (place, parent) = match what {
             DriverStep::Sent { .. } | DriverStep::Synced { .. } => (Place::Node(steps.id), None),
-            DriverStep::Dropped { .. } => (Place::Network, None),
+            DriverStep::Dropped { .. } | DriverStep::Duplicated { .. } => (Place::Network, None),
             DriverStep::Called { caller, parent, .. } => (Place::Client(caller.client), parent),
             DriverStep::Returned { caller, .. } => (Place::Client(caller.client), None),
         };
         self.emitter.emit(steps, place, parent, &mut || match what {
             DriverStep::Sent { packet, to, cause, effect } => StepKind::Sent { packet, to, cause, effect },
             DriverStep::Dropped { packet, why } => StepKind::Dropped { packet, why },
+            DriverStep::Duplicated { packet, twin } => StepKind::Duplicated { packet, twin },
             DriverStep::Synced { records } => StepKind::Synced { records },
             DriverStep::Called { packet, caller, request, .. } => StepKind::Called {
                 packet,
@@ -417,6 +422,16 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
 
     fn next_timer(&self) -> Option<Time> {
         self.timers.iter().map(|(_, due)| *due).min()
+    }
+
+    fn request_compaction(&mut self, now: Time) {
+        if let Some(request) = self.default_deployment.request_compaction {
+            set_timer(&mut self.timers, request(&mut self.node), Some(now));
+        }
+    }
+
+    fn keep_alives(&self) -> &'static [&'static str] {
+        N::KEEP_ALIVES
     }
 
     fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String> {
@@ -468,7 +483,8 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn leads(&self) -> bool {
-        (self.leads)(&self.node) || self.default_deployment.leads.is_some_and(|leads| leads(&self.node))
+        let declared = self.deployment.leads.or(self.default_deployment.leads);
+        declared.unwrap_or(self.leads)(&self.node)
     }
 
     fn report(&self) -> Option<Report> {

@@ -154,6 +154,10 @@ pub trait Machine {
     #[doc(hidden)]
     fn submit(&mut self, _: Time, _: Caller, _: DecodedRequest, _: Option<Context>, _: &mut dyn Wire) {}
 
+    /// Has the next [`tick`](Machine::tick) compact the algorithm's log, if no request of its own does that.
+    #[doc(hidden)]
+    fn request_compaction(&mut self, _now: Time) {}
+
     /// Sets the gRPC method of the next request, for the tracer.
     #[doc(hidden)]
     fn set_method(&mut self, _: Method) {}
@@ -209,6 +213,12 @@ pub trait Wire {
     /// Says whether this peer can read a message with names. A node of an earlier release cannot.
     #[doc(hidden)]
     fn reads_names(&self, _peer: NodeId) -> bool {
+        true
+    }
+
+    /// Says whether this peer is known to reassemble fragments. A node of the first release is not.
+    #[doc(hidden)]
+    fn takes_pieces(&self, _peer: NodeId) -> bool {
         true
     }
 

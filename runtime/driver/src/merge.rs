@@ -164,11 +164,12 @@ fn consumed_packet(step: &Json) -> Option<u64> {
     fields["packet"].as_u64().filter(|_| ["handled", "returned", "dropped"].contains(&name))
 }
 
-/// Reads a recording once, and notes the packets that end in it. `None`: the node was killed before its first
-/// step.
+/// Reads a recording once, and notes the packets that end in it, and the copies of keep-alives. `None`: the
+/// node was killed before its first step.
 fn scan(
     path: &Path,
     consumed: &mut HashSet<u64>,
+    copies: &mut HashMap<u64, Vec<u64>>,
     calls: &mut CallOrder,
 ) -> Result<Option<Recording>, MergeError> {
     let mut lines = JsonLines::open(path)?;
@@ -187,6 +188,9 @@ fn scan(
         incarnation.last_step_at =
             incarnation.header_number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
         consumed.extend(consumed_packet(&step));
+        if let Some((packet, twin)) = fields["packet"].as_u64().zip(fields["twin"].as_u64()) {
+            copies.entry(packet).or_default().push(twin);
+        }
         // `CallOrder` must know all attempts of a client's call in advance, to put them before the call's
         // end.
         calls.scan(&step);
@@ -274,11 +278,12 @@ impl StepQueue {
 pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     let mut incarnations = Vec::new();
     let mut consumed = HashSet::new();
+    let mut copies = HashMap::new();
     let mut calls = CallOrder::default();
     for entry in fs::read_dir(folder).map_err(io_error_at(folder))? {
         let path = entry.map_err(io_error_at(folder))?.path();
         if path.to_string_lossy().ends_with(RECORDING_SUFFIX) {
-            incarnations.extend(scan(&path, &mut consumed, &mut calls)?);
+            incarnations.extend(scan(&path, &mut consumed, &mut copies, &mut calls)?);
         }
     }
     incarnations
@@ -341,6 +346,10 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         let Some(queue) = next.min_by_key(|queue| queue.buffered[0].0) else { break };
         let (at, step) = queue.buffered.pop_front().expect("it was looked at");
         let (kind, fields) = kind_and_fields(&step);
+        // A trace can copy only a packet that is in flight, so all copies are written where it is sent.
+        if kind == "duplicated" {
+            continue;
+        }
         let sent_packet = fields["packet"].as_u64().filter(|_| kind == "sent");
         // Each call must end once, and after its attempts.
         for step in calls.arrange(step) {
@@ -348,9 +357,15 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
                 .write_step(at.saturating_sub(run_begins), step, &mut queue.causes)
                 .map_err(io_error_at(trace))?;
         }
-        if let Some(packet) = sent_packet
-            .filter(|packet| !consumed.contains(packet) && run_ends.saturating_sub(at) > GRACE_NANOS)
-        {
+        let Some(sent_packet) = sent_packet else { continue };
+        let mut packets = copies.remove(&sent_packet).unwrap_or_default();
+        for &twin in &packets {
+            writer.write_copy(sent_packet, twin).map_err(io_error_at(trace))?;
+        }
+
+        packets.push(sent_packet);
+        packets.retain(|packet| !consumed.contains(packet) && run_ends.saturating_sub(at) > GRACE_NANOS);
+        for packet in packets {
             let lost =
                 json!({ "place": "network", "what": { "dropped": { "packet": packet, "why": "lost" } } });
             // The writer never moves time backwards, so time 0 puts the loss at the time of the send.
@@ -410,6 +425,14 @@ struct TraceWriter {
 }
 
 impl TraceWriter {
+    /// Writes the step in which the network duplicates a packet that has just been sent.
+    fn write_copy(&mut self, packet: u64, twin: u64) -> io::Result<()> {
+        let what = json!({ "duplicated": { "packet": self.in_flight.get(&packet), "twin": self.packets } });
+        self.in_flight.insert(twin, self.packets);
+        self.packets += 1;
+        self.write_line(&json!({ "place": "network", "what": what }))
+    }
+
     fn write_step(&mut self, at: u64, mut step: Json, causes: &mut HashMap<u64, Cause>) -> io::Result<()> {
         let recorded_number = step["number"].as_u64();
         let consumed = consumed_packet(&step);
@@ -438,6 +461,10 @@ impl TraceWriter {
             }
         }
         self.now = self.now.max(at);
+        self.write_line(&step)
+    }
+
+    fn write_line(&mut self, step: &Json) -> io::Result<()> {
         let TraceWriter { out, steps, now, .. } = self;
         write!(out, r#"{{"number":{steps},"at":{now},"place":{},"what":{}"#, step["place"], step["what"])?;
         if let Some(event) = step.get("fault_event") {

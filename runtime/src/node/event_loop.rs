@@ -61,6 +61,8 @@ pub(super) enum Control {
     /// Asks for a new session, and for the leader that the node knows. The client may give back a session
     /// that it has finished with.
     OpenSession(Option<proto::Session>, oneshot::Sender<(proto::Session, Option<u64>)>),
+    /// Asks an algorithm that has no request for it to compact its log.
+    CompactLog,
     Snapshot(disk::SnapshotWaiter),
     Stop,
     /// A peer refuses the data folder of this node.
@@ -111,6 +113,10 @@ impl Wire for Outputs {
     /// release cannot.
     fn reads_names(&self, peer: NodeId) -> bool {
         self.peers.reads_names(peer)
+    }
+
+    fn takes_pieces(&self, peer: NodeId) -> bool {
+        self.peers.takes_pieces(peer)
     }
 
     /// Returns whether the caller decodes its answer to the algorithm's own Rust type, and so does not need
@@ -336,6 +342,7 @@ impl EventLoop {
         self.update_report();
         let is_up = |node: &NodeId| *node == self.info.id || peers.iter().any(|(peer, _)| peer == node);
         self.outputs.calls.is_coordinator_up = self.last_report.coordinators.iter().map(is_up).collect();
+        self.readiness.heard = self.outputs.peers.heard();
         for line in self.readiness.evaluate(
             &self.last_report,
             &events,
@@ -346,7 +353,7 @@ impl EventLoop {
             tracing::info!("{line}");
         }
         self.outputs.peers.publish_health(
-            self.readiness.standing,
+            &self.readiness,
             self.pause_reason.is_some(),
             self.last_report.store_bytes.unwrap_or(0),
         );
@@ -373,7 +380,7 @@ impl EventLoop {
         if self.disk.wants_snapshot() {
             self.disk.snapshot(self.machine.snapshot_in_parts());
         }
-        self.meta.note_progress(&self.last_report)?;
+        self.meta.note_progress(&self.last_report, self.received > 0)?;
         if self.outputs.calls.needs_session_numbers() {
             self.outputs.calls.sessions.numbers = self.meta.reserve_session_numbers()?;
         }
@@ -407,6 +414,7 @@ impl EventLoop {
                 }
                 _ = answer.send((self.outputs.calls.open(), self.last_report.leader.map(|it| it.0.into())))
             }
+            Control::CompactLog => self.machine.request_compaction(self.now()),
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),
             Control::Stop => drop(self.shutdown_deadline.get_or_insert(Instant::now() + DRAIN_TIMEOUT)),
             // The node stores the refusal for its next start, and exits.

@@ -49,6 +49,8 @@ pub(super) const STORE_BYTES: &str = "synod-store-bytes";
 pub(super) const READS_FIELD_NAMES: &str = "synod-names";
 /// A peer sets this key while it handles no messages, so that the others do not count it as reachable.
 pub(super) const PAUSED: &str = "synod-paused";
+/// A server of a chain sets this key while it and a neighbour do not reach each other.
+pub(super) const LACKS_NEIGHBOUR: &str = "synod-lacks-neighbour";
 pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
 
 /// A peer's message on its way to the event loop.
@@ -189,7 +191,11 @@ impl Service {
     /// caller's.
     fn response_with_profile<T>(&self, handshake: &PeerHandshake, message: T) -> Response<T> {
         let mut response = Response::new(message);
-        self.peer_table.profile_for(handshake.hello.from).write(response.metadata_mut());
+        let mut profile = self.peer_table.profile_for(handshake.hello.from);
+        if handshake.is_probe() {
+            profile.unreached = self.links.unreached();
+        }
+        profile.write(response.metadata_mut());
         response
     }
 }
@@ -200,8 +206,7 @@ impl Progress for Service {
         let (request, Synced { records, standing }) = split(request);
         let handshake = self.admit(&request, records).await?;
         if let Some(link) = self.link_to(&handshake) {
-            // The link stores the peer's standing, and what `PAUSED`, `STORE_BYTES` and `READS_FIELD_NAMES`
-            // say.
+            // The link stores the peer's standing, and what the keys of the metadata say.
             link.note_peer_report(standing, request.metadata());
             if let Some(host) = &self.info.host {
                 host.digests().receive(NodeId(handshake.hello.from), request.metadata());
@@ -257,10 +262,14 @@ impl Peer for Service {
         let (error_sender, error_receiver) = mpsc::channel(1);
         let stream = Arc::new(Stream { hello, error_sender });
         let to_node = self.to_node.clone();
+        let link = self.link_to(&handshake).filter(|_| !is_probe).inspect(|link| link.note_inbound_opened());
         tokio::spawn(async move {
             tokio::select! {
                 Err(why) = read_envelopes(envelopes, &stream, &to_node).instrument(span) => stream.refuse(why),
                 () = stream.error_sender.closed() => {}
+            }
+            if let Some(link) = link {
+                link.note_inbound_closed();
             }
         });
         Ok(self.response_with_profile(&handshake, ReceiverStream::new(error_receiver)))

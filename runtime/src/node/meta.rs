@@ -41,6 +41,10 @@ pub(super) struct Meta {
     pub(super) settings: Option<serde_json::Value>,
     /// A random number for each of the latest boots, by boot count. Two copies of a folder differ in these.
     pub(super) stamps: BTreeMap<u64, u64>,
+    /// The length of the log at each of these boots. A folder of an earlier release has none.
+    pub(super) records_at_boots: BTreeMap<u64, u64>,
+    /// The latest boot at which the node heard a peer.
+    last_boot_with_peers: u64,
     /// No session from this folder has this number, or a higher one.
     sessions_below: u64,
     /// Whether the node has ever run chain replication with the setting `rejoins` off. If so, it refuses a
@@ -90,11 +94,20 @@ impl Meta {
         self.first_members.as_deref().or(self.restored.as_ref().map(|it| &*it.first_members))
     }
 
-    /// Draws the random stamp of this boot, and forgets the oldest stamps.
-    pub(super) fn stamp_boot(&mut self, boot_count: u64) {
+    /// Draws the random stamp of this boot, notes the length of the log, and forgets another boot if there
+    /// are too many.
+    pub(super) fn stamp_boot(&mut self, boot_count: u64, records: u64) {
         self.stamps.insert(boot_count, RandomState::new().hash_one(boot_count));
+        self.records_at_boots.insert(boot_count, records);
+
+        // Peers judge the folder by the last boot that they have seen, and by the next. So the boots after
+        // those are forgotten first, or an old copy would pass once it has booted often enough.
         while self.stamps.len() > MAX_STAMPS {
-            self.stamps.pop_first();
+            let first_unseen = self.last_boot_with_peers.saturating_add(2).min(boot_count);
+            let mut by_preference = self.stamps.range(first_unseen..boot_count).chain(&self.stamps);
+            let Some((&boot, _)) = by_preference.next() else { return };
+            self.stamps.remove(&boot);
+            self.records_at_boots.remove(&boot);
         }
     }
 
@@ -107,9 +120,13 @@ impl Meta {
         self.write().map(|()| numbers)
     }
 
-    /// Stores what a later boot must know of the algorithm's report. Each fact is written once.
-    pub(super) fn note_progress(&mut self, report: &Report) -> Result<(), Error> {
-        let before = (self.is_refilled, self.may_change_spares);
+    /// Stores what a later boot must know of this one. Each fact is written once.
+    pub(super) fn note_progress(&mut self, report: &Report, has_heard_peer: bool) -> Result<(), Error> {
+        let facts = |meta: &Meta| (meta.is_refilled, meta.may_change_spares, meta.last_boot_with_peers);
+        let before = facts(self);
+        if has_heard_peer && let Some((&this_boot, _)) = self.stamps.last_key_value() {
+            self.last_boot_with_peers = this_boot;
+        }
         for need in &report.needs {
             match need {
                 Need::Refill { from } => self.is_refilled |= from.is_empty(),
@@ -117,7 +134,7 @@ impl Meta {
                 _ => {}
             }
         }
-        if (self.is_refilled, self.may_change_spares) == before { Ok(()) } else { self.write() }
+        if facts(self) == before { Ok(()) } else { self.write() }
     }
 
     /// Notes that a peer has refused the folder, and returns the error with which the node ends.
@@ -164,6 +181,23 @@ pub(super) fn write_json(data: &Path, name: &str, content: &impl Serialize) -> i
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn boots_without_peers_do_not_push_out_the_one_that_shows_an_old_copy() {
+        let mut meta = Meta::default();
+        for boot in 1..=40 {
+            meta.stamp_boot(boot, boot * 10);
+            meta.last_boot_with_peers = boot;
+        }
+        assert_eq!(meta.stamps.keys().next(), Some(&9));
+
+        for boot in 41..=200 {
+            meta.stamp_boot(boot, boot * 10);
+        }
+        assert_eq!(meta.records_at_boots.len(), MAX_STAMPS);
+        assert_eq!(meta.records_at_boots.range(41..).next(), Some((&41, &410)));
+        assert!(meta.stamps.contains_key(&40) && meta.stamps.contains_key(&200));
+    }
 
     #[test]
     fn numbers_ascend_if_either_the_folder_or_the_clock_goes_back() {

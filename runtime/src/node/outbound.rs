@@ -35,8 +35,8 @@ use super::{
     NodeInfo,
     clock::{CLOCK, Clock},
     event_loop::Control,
-    inbound::{MAX_ENVELOPE_BYTES, PAUSED, READS_FIELD_NAMES, STORE_BYTES},
-    readiness::ReachablePeer,
+    inbound::{LACKS_NEIGHBOUR, MAX_ENVELOPE_BYTES, PAUSED, READS_FIELD_NAMES, STORE_BYTES},
+    readiness::{HeardPeer, ReachablePeer, Readiness},
     reload::LiveConfig,
     replica::{DIGESTS, ReplicaHost},
 };
@@ -106,6 +106,13 @@ pub(super) struct Link {
 struct LinkState {
     own_standing: Standing,
     is_paused: bool,
+    /// This node, or the peer, is a server of a chain that has lost its connection with a neighbour.
+    lacks_neighbour: bool,
+    peer_lacks_neighbour: bool,
+    /// The last attempt to connect has failed, or its stream has ended. Unlike `is_up`, this guesses nothing.
+    has_failed: bool,
+    /// The number of streams that the peer has open to this node.
+    inbound_streams: usize,
     peer_standing: Option<Standing>,
     /// The id of the data folder at the other end of the open stream, if the peer tells it.
     peer_folder: Option<u64>,
@@ -144,16 +151,25 @@ impl Link {
         self.state.lock().expect("one thread has the lock")
     }
 
-    /// Stores what the peer has reported about itself. Three keys of the gRPC metadata say whether it has
-    /// stopped taking steps, whether it decodes messages with field names, and how large its key-value store
-    /// is.
+    /// Stores what the peer has reported about itself. Keys of the gRPC metadata say whether it has stopped
+    /// taking steps, whether it lacks a neighbour, whether it decodes messages with field names, and how large
+    /// its key-value store is.
     pub(super) fn note_peer_report(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let state = &mut *self.state();
         state.peer_standing = standing;
         state.is_peer_paused = metadata.contains_key(PAUSED);
+        state.peer_lacks_neighbour = metadata.contains_key(LACKS_NEIGHBOUR);
         state.needs_compact = !metadata.contains_key(READS_FIELD_NAMES);
         state.peer_store_bytes =
             metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
+    }
+
+    pub(super) fn note_inbound_opened(&self) {
+        self.state().inbound_streams += 1;
+    }
+
+    pub(super) fn note_inbound_closed(&self) {
+        self.state().inbound_streams -= 1;
     }
 
     pub(super) fn peer_standing(&self) -> Option<Standing> {
@@ -197,6 +213,11 @@ impl Links {
         self.lock().get(&peer).map(|(link, _)| link.clone())
     }
 
+    /// Returns the peers that this node has failed to connect to.
+    pub(super) fn unreached(&self) -> Vec<NodeId> {
+        self.lock().iter().filter(|(_, (link, _))| link.state().has_failed).map(|(peer, _)| *peer).collect()
+    }
+
     /// Opens a link to each node that has got an address, and closes those to nodes that have none any more.
     pub(super) fn update(&self) -> Result<(), Error> {
         let NodeInfo { live_config, greeting, clock, slots, host, .. } = &*self.info;
@@ -238,10 +259,11 @@ impl Peers {
         self.links.lock().values().for_each(|(link, _)| link.synced.store(records, Relaxed));
     }
 
-    pub(super) fn publish_health(&self, standing: Standing, is_paused: bool, store_bytes: u64) {
+    pub(super) fn publish_health(&self, readiness: &Readiness, is_paused: bool, store_bytes: u64) {
         for (_, link) in self.all() {
             let state = &mut *link.state();
-            state.own_standing = standing;
+            state.own_standing = readiness.standing;
+            state.lacks_neighbour = readiness.lacks_neighbour;
             state.is_paused = is_paused;
             state.store_bytes = store_bytes;
         }
@@ -255,6 +277,23 @@ impl Peers {
     pub(super) fn reachable(&self) -> Vec<ReachablePeer> {
         let reached = self.all().filter(|(_, link)| link.is_up.load(Relaxed) && !link.state().is_peer_paused);
         reached.map(|(id, link)| (id, link.state().peer_standing)).collect()
+    }
+
+    /// Returns the peers that have a stream open to this node.
+    pub(super) fn heard(&self) -> Vec<HeardPeer> {
+        let mut heard = Vec::new();
+        for (id, link) in self.all() {
+            let state = link.state();
+            if state.inbound_streams > 0 {
+                heard.push(HeardPeer { id, lacks_neighbour: state.peer_lacks_neighbour });
+            }
+        }
+        heard
+    }
+
+    /// Says whether the peer reassembles fragments. Every release does that names its folder in an answer.
+    pub(super) fn takes_pieces(&self, peer: NodeId) -> bool {
+        self.links.get(peer).is_some_and(|link| link.state().peer_folder.is_some())
     }
 
     /// Returns the peers at whose addresses another cluster answers.
@@ -355,6 +394,7 @@ async fn keep_open(
         };
         link.go_down();
         let Some(status) = status else { continue };
+        link.state().has_failed = true;
         // The peer knows a different or newer data folder of this node, so the node must stop.
         if let Some(refusal) = greeting.peer_table.refusal_in(peer, &status) {
             let _ = control.send(Control::FolderRefused(refusal));
@@ -431,6 +471,7 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
         };
     link.is_up.store(true, Relaxed);
     link.state().is_other_cluster = false;
+    link.state().has_failed = false;
     tracing::info!("n{} is reached", greeting.hello.to);
     let end = tokio::select! {
         end = answers.message() => end,
@@ -448,10 +489,11 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
     let mut sent_digests = None;
     let mut clocks_compared_at = Instant::now();
     loop {
-        let LinkState { own_standing, is_paused, store_bytes, .. } = *link.state();
+        let LinkState { own_standing, is_paused, lacks_neighbour, store_bytes, .. } = *link.state();
         let progress = Synced { records: link.synced.load(Relaxed), standing: Some(own_standing) };
         let digests = link.host.as_ref().and_then(|host| host.digests().to_metadata());
-        if last_sent.replace((progress, is_paused, store_bytes)) != Some((progress, is_paused, store_bytes))
+        let news = (progress, is_paused, lacks_neighbour, store_bytes);
+        if last_sent.replace(news) != Some(news)
             || digests != sent_digests
             || clocks_compared_at.elapsed() > link.clock.interval()
         {
@@ -460,6 +502,9 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
             request.metadata_mut().insert(STORE_BYTES, store_bytes.into());
             if is_paused {
                 request.metadata_mut().insert(PAUSED, MetadataValue::from_static("true"));
+            }
+            if lacks_neighbour {
+                request.metadata_mut().insert(LACKS_NEIGHBOUR, MetadataValue::from_static("true"));
             }
             if digests != sent_digests
                 && let Some(digests) = digests

@@ -56,6 +56,8 @@ struct TableState {
     hello: Hello,
     /// The stamps of this node's boots and the length of its log, which it sends with the greeting.
     origin: Origin,
+    /// The length of this node's log at each of its latest boots.
+    records_at_boots: BTreeMap<u64, u64>,
     /// Whether this node's own log has any record.
     has_records: bool,
     /// The algorithm's latest status, which lists the disks that its log has admitted. `None` until it has
@@ -137,10 +139,17 @@ struct Folder {
 }
 
 impl Folder {
-    /// Says whether `new` is this folder, at the same boot or a later one.
-    fn is_continued_by(&self, new: &Folder, origin: Option<&Origin>) -> bool {
+    /// Says whether the peer has this folder, at the same boot or a later one.
+    fn is_continued_by(&self, handshake: &PeerHandshake) -> bool {
+        let new = handshake.folder();
+        let origin = handshake.origin.as_ref();
+
+        // A node may write records while it is alone, such as for its ballots. So an old copy shows what it
+        // lacks only in the length that its log had at the first boot after the known one.
+        let mut boots = handshake.profile.iter().flat_map(|profile| &profile.records_at_boots);
+        let records_at_next_boot = boots.find(|(boot, _)| **boot > self.boots).map(|(_, records)| *records);
         let has_known_history = |origin: &Origin| {
-            origin.records >= self.records
+            records_at_next_boot.unwrap_or(origin.records) >= self.records
                 && origin.stamps.get(&self.boots).is_none_or(|stamp| Some(*stamp) == self.stamp)
         };
         (new.disk, new.folder) == (self.disk, self.folder)
@@ -165,6 +174,7 @@ impl PeerTable {
             first_members: first_members.clone(),
             hello: Hello::default(),
             origin: Origin::default(),
+            records_at_boots: BTreeMap::new(),
             has_records: false,
             report: None,
             folders: read_folders(data)?,
@@ -176,8 +186,9 @@ impl PeerTable {
     }
 
     /// Sets the folder with which this node greets its peers from now on.
-    pub(super) fn set_own(&self, hello: &Hello, origin: &Origin) {
+    pub(super) fn set_own(&self, hello: &Hello, origin: &Origin, records_at_boots: &BTreeMap<u64, u64>) {
         let state = &mut *self.lock();
+        state.records_at_boots.clone_from(records_at_boots);
         state.hello = hello.clone();
         state.origin = origin.clone();
         state.has_records = origin.records > 0;

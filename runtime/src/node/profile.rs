@@ -4,6 +4,8 @@
 //!
 //! A node's disks are numbered from 0, and each replacement of its data folder gets a higher number. The
 //! cluster must admit a replacement before it counts as that node.
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use synod_protocol::{DiskId, NodeId};
 use tonic::metadata::{MetadataMap, MetadataValue};
@@ -35,6 +37,10 @@ pub(crate) struct DiskProfile {
     pub(super) your_disk: DiskId,
     /// The highest number that the sender knows the receiver to have used for a disk.
     pub(super) your_last_disk: Option<u64>,
+    /// The length of the sender's log at each of its latest boots, by the number of the boot.
+    pub(super) records_at_boots: BTreeMap<u64, u64>,
+    /// The peers that the sender has failed to connect to. Only the answer to a probe lists them.
+    pub(super) unreached: Vec<NodeId>,
 }
 
 impl DiskProfile {

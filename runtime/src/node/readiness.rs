@@ -37,8 +37,18 @@ const LOGGED_EVENTS: [(&str, &str); 7] = [
 /// assumed to be healthy.
 pub(super) type ReachablePeer = (NodeId, Option<Standing>);
 
+/// A peer that has a stream open to this node.
+pub(super) struct HeardPeer {
+    pub(super) id: NodeId,
+    /// The peer is a server of a chain, and it and a neighbour do not reach each other.
+    pub(super) lacks_neighbour: bool,
+}
+
 pub(super) struct Readiness {
     id: NodeId,
+    pub(super) heard: Vec<HeardPeer>,
+    /// What this node tells its peers as [`HeardPeer::lacks_neighbour`].
+    pub(super) lacks_neighbour: bool,
     /// The voters and learners at the last evaluation.
     members: Option<(Vec<NodeId>, Vec<NodeId>)>,
     /// `None`: the node is ready.
@@ -68,6 +78,8 @@ impl Readiness {
     pub(super) fn new(id: NodeId) -> Readiness {
         Readiness {
             id,
+            heard: Vec::new(),
+            lacks_neighbour: false,
             members: None,
             not_ready_reason: Some("it is starting".into()),
             standing: Standing::default(),
@@ -97,6 +109,11 @@ impl Readiness {
     ) -> Vec<String> {
         self.note_snapshots(events, report, now);
         self.note_members(report);
+        // The peers must hear of a broken link, even if this node is not ready for another reason.
+        let is_broken =
+            |need: &Need| matches!(need, Need::Neighbours(nodes) if self.broken_link(nodes, peers).is_some());
+        self.lacks_neighbour = report.needs.iter().any(is_broken);
+
         let needs_met = report.needs.iter().try_for_each(|need| self.check_need(need, report, peers, now));
         let not_ready_reason = if self.is_stopping { Some("it is shutting down") } else { pause_reason };
         let not_ready_reason = not_ready_reason.map(str::to_owned).or(needs_met.err());
@@ -140,6 +157,7 @@ impl Readiness {
                     Standing { leads: masters.contains(&self.id), epoch, is_in_chain, ..self.standing };
                 self.check_chain(masters, servers, *least, *last_index, peers, now)
             }
+            Need::Neighbours(neighbours) => self.check_neighbours(neighbours, peers),
             Need::Refill { from } if !from.is_empty() => {
                 let peers = Vec::from_iter(from.iter().map(NodeId::to_string)).join(", ");
                 Err(format!("its disk is new, and it has yet to copy the keys of {peers}"))
@@ -254,6 +272,37 @@ impl Readiness {
             min if reached < min => Err(format!("the chain needs {min} servers, and has {reached}")),
             _ => Ok(()),
         }
+    }
+
+    /// Checks that each server of the chain reaches its neighbours, as far as this node hears.
+    fn check_neighbours(&self, neighbours: &[NodeId], peers: &[ReachablePeer]) -> Result<(), String> {
+        if let Some((from, to)) = self.broken_link(neighbours, peers) {
+            return Err(format!("the chain cannot commit, because {from} does not reach {to}"));
+        }
+
+        // A server in another epoch speaks of another chain.
+        for HeardPeer { id, .. } in self.heard.iter().filter(|peer| peer.lacks_neighbour) {
+            let standing = peers.iter().find(|(peer, _)| peer == id).and_then(|(_, standing)| *standing);
+            if standing.is_some_and(|standing| standing.epoch == self.standing.epoch) {
+                return Err(format!(
+                    "the chain cannot commit, because {id} and a neighbour do not reach each other"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the sender and the receiver of a link between this node and a neighbour that does not work.
+    fn broken_link(&self, neighbours: &[NodeId], peers: &[ReachablePeer]) -> Option<(NodeId, NodeId)> {
+        for &neighbour in neighbours {
+            if peers.iter().all(|(peer, _)| *peer != neighbour) {
+                return Some((self.id, neighbour));
+            }
+            if self.heard.iter().all(|peer| peer.id != neighbour) {
+                return Some((neighbour, self.id));
+            }
+        }
+        None
     }
 
     fn note_members(&mut self, Report { voters, learners, .. }: &Report) {

@@ -50,7 +50,8 @@ struct HostState {
     job: Option<JoinHandle<AnyValue>>,
     sampler: Sampler,
     publisher: Option<Publisher>,
-    /// The latest call of each session, and when they were listed.
+    /// The latest call of each session, and when they were listed. The time is later if a node of an earlier
+    /// release has been reachable since.
     sessions: Vec<CallId>,
     sessions_listed_at: Instant,
 }
@@ -200,10 +201,12 @@ impl EventLoop {
         }
 
         // A node of an earlier release sends no digests, and could not read a snapshot with an expired
-        // output.
-        let current = self.info.live_config.get();
-        if current.config.nodes.iter().all(|node| node.id == host.id || host.digests().has_heard(node.id)) {
+        // output. A node that stays unreachable does not count, or a retired one would keep all outputs forever.
+        let peers = self.outputs.peers.reachable();
+        if peers.iter().all(|(peer, _)| host.digests().has_heard(*peer)) {
             host.expire_outputs(replica);
+        } else {
+            host.state().sessions_listed_at = Instant::now();
         }
     }
 }

@@ -73,7 +73,7 @@ pub fn restore(
         meta.restored = Some(restored.clone());
         // Opening the log counted as a boot, and each boot gets a random stamp by which peers recognize the
         // folder.
-        meta.stamp_boot(identity.boots);
+        meta.stamp_boot(identity.boots, 0);
         meta.write()?;
         marked.push((id, data, log, meta, restored));
     }

@@ -36,6 +36,7 @@ use crate::{
 };
 
 pub(super) mod codes;
+mod connectivity;
 mod forward;
 mod members;
 mod reconfigure;
@@ -455,7 +456,7 @@ impl Admin for Services {
     }
 
     async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> RpcResult<proto::SnapshotResponse> {
-        // Raft first compacts its replicated log. The event loop then writes a snapshot of the node's durable
+        // The algorithm first compacts its replicated log. The event loop then writes a snapshot of the node's durable
         // state.
         self.compact_log().await?;
         ask_event_loop(&self.control, Control::Snapshot)

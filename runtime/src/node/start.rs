@@ -261,7 +261,7 @@ impl Startup<'_> {
         }
         meta.may_change_spares |= records == 0 || meta.stamps.is_empty();
         // The stamp lets peers tell two copies of a folder apart.
-        meta.stamp_boot(boots);
+        meta.stamp_boot(boots, records);
         let session_numbers = meta.reserve_session_numbers()?;
         let greeting = self.greeting(Hello { disk, folder, boots, ..Hello::default() }, &meta, records);
         Ok(OpenedFolder { opened, meta, greeting, session_numbers })
@@ -294,7 +294,7 @@ impl Startup<'_> {
             encodes_field_names: self.encodes_field_names,
             peer_table: self.peer_table.clone(),
         };
-        self.peer_table.set_own(&greeting.hello, &greeting.origin);
+        self.peer_table.set_own(&greeting.hello, &greeting.origin, &meta.records_at_boots);
         greeting
     }
 }

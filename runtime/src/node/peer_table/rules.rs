@@ -117,7 +117,7 @@ impl TableState {
                 // A folder continues the known one if it has the same disk and id, and is at the same boot or
                 // at a later one. A later boot must have at least as many records, and no other stamp for the
                 // known boot. An outdated copy fails this test.
-                !is_newer_disk && !known.is_continued_by(&handshake.folder(), handshake.origin.as_ref())
+                !is_newer_disk && !known.is_continued_by(handshake)
             }
             // This node has never met the peer, and knows its folder only through others. That suffices to
             // refuse an empty folder.
@@ -259,6 +259,8 @@ impl PeerTable {
             you_are_member: table.is_member(peer),
             your_disk: table.admitted_disk(peer),
             your_last_disk: table.last_disk(peer),
+            records_at_boots: table.records_at_boots.clone(),
+            unreached: Vec::new(),
         }
     }
 

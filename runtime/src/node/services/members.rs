@@ -1,9 +1,9 @@
 //! Validates each change of a cluster's members at the leader. The gRPC calls `Members` and `EditMembers`,
 //! and requests in JSON, all become an `Edit`, and pass through `change_members`.
 //!
-//! This module finds out what only the transport can know: which nodes answer, and at which addresses. Raft
-//! gets these facts with the edit. In one step it then applies the edit to its members, and checks that a
-//! majority of the new voters is live.
+//! This module finds out what only the transport can know: which nodes reach each other, and at which
+//! addresses. Raft gets these facts with the edit. In one step it then applies the edit to its members, and
+//! checks that a majority of the new voters is live.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -17,8 +17,8 @@ use synod_runtime_driver::Method;
 use tonic::{Code, Request, Status};
 
 use super::{
-    Control, Reason, RpcResult, Services, SessionRequest, Unanswered, ask_event_loop, codes, done,
-    shut_down_error,
+    Control, Reason, RpcResult, Services, SessionRequest, Unanswered, ask_event_loop, codes,
+    connectivity::BrokenLinks, done, shut_down_error,
 };
 use crate::{
     Config,
@@ -105,6 +105,12 @@ impl Edit {
 
     fn added(&self) -> impl Iterator<Item = NodeId> {
         self.voters.iter().chain(&self.learners).copied()
+    }
+
+    /// Returns whether the node is a voter after this edit.
+    fn leaves_voter(&self, node: NodeId, report: &Report) -> bool {
+        let is_demoted = self.remove_others || self.remove.contains(&node) || self.learners.contains(&node);
+        self.voters.contains(&node) || report.voters.contains(&node) && !is_demoted
     }
 
     fn to_json(&self) -> String {
@@ -217,12 +223,24 @@ impl Services {
         let probe_replies = self.probe(&config, &peers).await?;
         let is_up =
             |node: &NodeId| *node == id || probe_replies.iter().any(|(peer, it)| peer == node && it.is_ok());
-        let (live, down): (Vec<_>, Vec<_>) = involved.iter().copied().partition(is_up);
-        let down = Vec::from_iter(down.iter().map(NodeId::to_string)).join(", ");
+        let (mut live, down_nodes): (Vec<_>, Vec<_>) = involved.iter().copied().partition(is_up);
+        let down = Vec::from_iter(down_nodes.iter().map(NodeId::to_string)).join(", ");
         if !down.is_empty() {
             let how = if is_forced { "forced" } else { "asked" };
             tracing::warn!("{id} is {how} to change the members, and does not reach {down}");
         }
+
+        // A voter counts only if it also reaches the leader and the other voters that count.
+        let live_voters =
+            Vec::from_iter(live.iter().copied().filter(|node| edit.leaves_voter(*node, &report)));
+        let mut broken_links = BrokenLinks::among(id, &live_voters, &probe_replies);
+        for (moved, _) in
+            edit.addresses.iter().filter(|(node, address)| self.info.live_config.address(*node) != *address)
+        {
+            broken_links.ignore_to(*moved);
+        }
+        let cut_off = broken_links.cut_off();
+        live.retain(|node| !cut_off.contains(node));
 
         let no_live_majority = denial_json(json!("NoLiveMajority"));
         let answer = if self.info.members.changes_are_in_log() {
@@ -243,7 +261,10 @@ impl Services {
             no_live_majority.clone()
         };
         if answer == no_live_majority {
-            return Err(self.no_live_majority(&down).into());
+            return Err(broken_links
+                .refusal(&down_nodes)
+                .unwrap_or_else(|| self.no_live_majority(&down))
+                .into());
         }
         Ok(answer)
     }

@@ -2,8 +2,8 @@
 //! `Reconfigure` in JSON.
 //!
 //! The algorithm enacts any valid change, also one after which it can never choose a value again. So the
-//! leader first checks what only the transport knows: that a quorum of the new voters answers, and that each
-//! added voter has caught up.
+//! leader first checks what only the transport knows: that a quorum of the new voters reach each other,
+//! and that each added voter has caught up.
 use std::{collections::BTreeSet, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,7 @@ use tonic::{Request, Status};
 
 use super::{
     Reason, Services, SessionRequest, Unanswered,
+    connectivity::BrokenLinks,
     members::{Edit, is_forced},
 };
 use crate::{
@@ -195,7 +196,7 @@ impl Services {
         let is_up = |node: &NodeId| {
             *node == self.info.id || replies.iter().any(|(peer, reply)| peer == node && reply.is_ok())
         };
-        let (live, down): (Vec<_>, Vec<_>) = change.members.iter().copied().partition(is_up);
+        let (mut live, down): (Vec<_>, Vec<_>) = change.members.iter().copied().partition(is_up);
         if !down.is_empty() && live.len() < change.quorums.phase_1.max(change.quorums.phase_2) {
             return Err(self.no_live_majority(&names(&down)));
         }
@@ -229,6 +230,14 @@ impl Services {
                 names(&outdated)
             );
             return Err(Reason::NoLiveMajority.status(why, []));
+        }
+
+        live.retain(|node| !outdated.contains(node));
+        let broken_links = BrokenLinks::among(self.info.id, &live, &replies);
+        if live.len() - broken_links.cut_off().len() < change.quorums.phase_1.max(change.quorums.phase_2)
+            && let Some(refusal) = broken_links.refusal(&down)
+        {
+            return Err(refusal);
         }
 
         let advice = "a new voter catches up first, which may need a longer --timeout";

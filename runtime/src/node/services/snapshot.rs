@@ -1,7 +1,7 @@
-//! The first half of the gRPC call `Admin/Snapshot`: has Raft compact its log before the node writes a
-//! snapshot.
+//! The first half of the gRPC call `Admin/Snapshot`: has Raft or Multi-Paxos compact its log before the
+//! node writes a snapshot.
 //!
-//! Raft's log is part of the durable state, so without this step the snapshot would still hold deleted
+//! That log is part of the durable state, so without this step the snapshot would still hold deleted
 //! values.
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use synod_runtime_driver::Method;
 use tokio::time::sleep;
 use tonic::{Request, Status};
 
-use super::{Services, Unanswered, codes};
+use super::{Control, Services, Unanswered, codes, shut_down_error};
 use crate::{kv_json, proto::CallRequest};
 
 /// The time between checks of whether the log is committed. The node waits at least once, so that its
@@ -19,15 +19,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const MAX_POLLS: usize = 10;
 
 impl Services {
-    /// Waits up to two seconds for the current log to be committed, and then asks Raft to compact it. Does
-    /// nothing for other algorithms.
+    /// Waits up to two seconds for the current log to be committed, and then asks the algorithm to compact
+    /// it. Does nothing for an algorithm that has no such log.
     pub(super) async fn compact_log(&self) -> Result<(), Status> {
-        // Only Raft keeps the list of members in its log.
+        // Raft and Multi-Paxos are known by the ways in which their members change.
         let is_raft = self.info.members.changes_are_in_log();
-        if !is_raft {
+        if !is_raft && !self.info.members.reconfigures() {
             return Ok(());
         }
-        // The node's status report lists its conditions for readiness, and Raft's condition includes the end
+        // The node's status report lists its conditions for readiness, and that of a replica includes the end
         // of its log.
         let Some(&Need::Leader { last_index }) = self.report().await?.needs.last() else { return Ok(()) };
         for _ in 0..MAX_POLLS {
@@ -36,6 +36,12 @@ impl Services {
                 break;
             }
         }
+
+        // The event loop fires the timer that this arms before it takes the request for the snapshot.
+        if !is_raft {
+            return self.control.send(Control::CompactLog).map_err(|_| shut_down_error());
+        }
+
         // The request takes the path of a client's call, which needs a gRPC request, and names for the method
         // and status of its span.
         let empty_rpc = Request::new(CallRequest::default());
