@@ -41,8 +41,8 @@ pub(crate) struct AdminArgs {
 
 #[derive(Debug, Subcommand)]
 enum Admin {
-    /// Show the status of each node; fail if a member is down, there is no leader, or nodes disagree about
-    /// their cluster
+    /// Show the status of each node; fail if a member is down, the cluster cannot commit, or nodes disagree
+    /// about their cluster
     Status {
         /// Print the status as JSON
         #[arg(long)]
@@ -86,12 +86,14 @@ fn snapshot(config: &Config, node: u32) -> Result<Exit, Failure> {
         let status = client.statuses().into_iter().flatten().find(|status| status.id == node)?;
         serde_json::from_str::<Json>(&status.view).ok()?[name].as_u64()
     };
-    let last = index_in_view("last_log_index");
+    // Raft and Multi-Paxos have their own names for the ends of the log and of its committed part.
+    let last = index_in_view("last_log_index").or_else(|| index_in_view("last_voted"));
     let written = client.snapshot(NodeId(node));
     let written =
         written.map_err(|why| Failure::environment(anyhow!("n{node} has written no snapshot: {why}")))?;
     println!("n{node} has written {} bytes in place of its first {} records", written.bytes, written.records);
-    if let Some((last, committed)) = last.zip(index_in_view("commit_index"))
+    if let Some((last, committed)) =
+        last.zip(index_in_view("commit_index").or_else(|| index_in_view("chosen")))
         && committed < last
     {
         eprintln!(
@@ -109,8 +111,14 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     let (statuses, conflicts) = client.statuses_and_conflicts();
     let has_namesake = std::cell::Cell::new(false);
     let has_diverged = std::cell::Cell::new(false);
+    let chain_serves = std::cell::Cell::new(None);
     let described = |status: &StatusResponse| {
         let Description { role: declared, details } = client.describe(NodeId(status.id)).unwrap_or_default();
+        // Replicated masters are ready without their chain, so only a server shows that the chain works.
+        if details.iter().any(|it| it.name == "chain") {
+            let is_master = declared.as_ref().is_some_and(|role| role.ends_with("master"));
+            chain_serves.update(|before| before.max(Some(status.ready && !is_master)));
+        }
         has_namesake.update(|before| {
             before || details.iter().any(|it| it.name == synod_runtime::OTHER_CLUSTER_DETAIL)
         });
@@ -198,7 +206,8 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         return Ok(Exit::Violated);
     }
     let up: Vec<_> = statuses.iter().flatten().collect();
-    if let Some(why) = outage(&up) {
+    let stopped_chain = (chain_serves.get() == Some(false)).then_some("no server of the chain is ready");
+    if let Some(why) = outage(&up).or(stopped_chain) {
         eprintln!("the cluster is unavailable: {why}");
         if up.iter().any(|it| role(it) == NO_MEMBER) {
             eprintln!("if nodes were removed, this config may be out of date; put a present member into it");

@@ -3,9 +3,10 @@
 //! The settings in `LAYOUT`, and those that the algorithm declares fixed, cannot change once the folder has
 //! data.
 use std::{
+    fs,
     io::{ErrorKind, IsTerminal, Write, stdout},
     net::TcpListener,
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::atomic::Ordering::Relaxed,
     thread,
     time::{Duration, Instant},
@@ -115,18 +116,33 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     let Some(entry) = args.algorithm else {
         return args.change.as_ref().map_or(Ok(Exit::Usage), links::ask);
     };
-    let config = prepare(entry, args)?;
-    refuse_if_running(&config)?;
+
+    // Every check comes before the first write, so that a start that is refused changes no file.
+    let Plan { config, edited } = plan(entry, args)?;
+    refuse_if_running(&config, &args.dir)?;
     let mut launch = folder::launch(entry, &args.dir, &args.telemetry)?;
-    let mut links = args.cuttable.then(|| Links::start(&args.dir, &mut launch)).transpose()?;
     if let Some(id) = args.replace_disk_of.map(NodeId) {
         config
             .member(id)
             .ok_or_else(|| Failure::usage(anyhow!("--replace-disk-of: the cluster has no {id}")))?;
         launch.replaced_disk = Some((id, synod_runtime::next_disk(&config, id)));
     }
+
     let interrupted = interruptible("cluster");
-    let mut local = Local::start(launch, &config)?;
+    let path = args.dir.join(CONFIG);
+    let old_text = fs::read(&path).ok().filter(|_| edited.is_some());
+    let start = || -> Result<_, Failure> {
+        let config = edited.map_or(Ok(config), |edited| folder::write(entry, &edited, &args.dir))?;
+        let links = args.cuttable.then(|| Links::start(&args.dir, &mut launch)).transpose()?;
+        Ok((Local::start(launch, &config)?, links, config))
+    };
+    // Only the nodes can refuse some configs. The one that has worked with their data then comes back.
+    let (mut local, mut links, config) = start().inspect_err(|_| {
+        if let Some(text) = old_text {
+            let _ = fs::write(&path, text);
+        }
+    })?;
+
     let client = Client::new(&config)?;
     introduce(entry, args, &config);
     let mut status_table = StatusTable::new(&config);
@@ -145,7 +161,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
         while let Some(news) = links.as_mut().and_then(Links::take_change) {
             status_table.add_event(news);
         }
-        status_table.show(&config, &local, client.statuses());
+        status_table.show(&config, &local, &client);
         thread::sleep(Duration::from_millis(200));
     }
     drop(local);
@@ -153,28 +169,51 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     args.telemetry.record.as_deref().map_or(Ok(Exit::Holds), files::merge_folder)
 }
 
-/// A second start would show the status of the first one's nodes, while its own nodes fail and restart
-/// forever.
-fn refuse_if_running(config: &Config) -> Result<(), Failure> {
-    let addresses: Vec<&str> = config.nodes.iter().map(|node| node.listen.as_str()).collect();
-    let is_in_use =
-        |address| TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
-    if addresses.iter().all(is_in_use) {
+/// Refuses a start whose nodes would fail, because a running node has one of their folders, or another
+/// program one of their ports.
+fn refuse_if_running(config: &Config, dir: &Path) -> Result<(), Failure> {
+    let is_locked = |data: &Path| {
+        let lock = fs::File::open(data.join("lock"));
+        lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock)))
+    };
+    if let Some(node) = config.nodes.iter().find(|node| is_locked(&node.data)) {
         return Err(Failure::environment(anyhow!(
-            "a cluster seems to run already, because its addresses are in use: {}; stop it, or start another with --dir and --port",
-            addresses.join(", ")
+            "a cluster seems to run already in {}, because the data folder of {} is in use; stop it, or start another with --dir and --port",
+            dir.display(),
+            node.id
+        )));
+    }
+
+    let addresses =
+        config.nodes.iter().flat_map(|node| [Some(&node.listen), node.metrics.as_ref()]).flatten();
+    let is_in_use =
+        |address: &&str| TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
+    let in_use: Vec<&str> = addresses.map(String::as_str).filter(is_in_use).collect();
+    if !in_use.is_empty() {
+        return Err(Failure::environment(anyhow!(
+            "these addresses are in use: {}; stop the cluster or program that has them, or choose others with --port",
+            in_use.join(", ")
         )));
     }
     Ok(())
 }
 
-/// Takes the config that the folder has, unless an option changes it.
-fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) -> Result<Config, Failure> {
+/// The config of a start.
+struct Plan {
+    /// The config as the nodes will read it.
+    config: Config,
+    /// The config to write, with paths relative to the folder, unless the file stays as it is.
+    edited: Option<Config>,
+}
+
+/// Takes the config that the folder has, unless an option changes it. This writes nothing.
+fn plan(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) -> Result<Plan, Failure> {
+    let writing = |config| Ok(Plan { config: folder::placed(&config, dir), edited: Some(config) });
     let path = dir.join(CONFIG);
     let old = path.exists().then(|| Config::read(&path)).transpose().map_err(Failure::usage)?;
     let nodes = old.as_ref().map_or(shape.count(entry), |old| old.nodes.len() as u32);
     let Some(old) = old else {
-        return folder::write(entry, &new_config(entry, shape, nodes, port.unwrap_or(DEFAULT_PORT)), dir);
+        return writing(new_config(entry, shape, nodes, port.unwrap_or(DEFAULT_PORT)));
     };
     let algorithm = old.algorithm.as_deref().unwrap_or(entry.name());
     if algorithm != entry.name() || shape.nodes.is_some_and(|wanted| wanted != nodes) {
@@ -185,7 +224,8 @@ fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) ->
     }
     // No option changes the config. `--tls` would do so only if the cluster had no certificates yet.
     if port.is_none() && shape.set.is_empty() && shape.tls <= old.certs.is_some() {
-        return settings(entry, &old, &path.display().to_string()).map(|_| old);
+        return settings(entry, &old, &path.display().to_string())
+            .map(|_| Plan { config: old, edited: None });
     }
     let before = settings(entry, &old, &path.display().to_string()).ok();
     let old_port = old.nodes[0].address.rsplit(':').next().and_then(|port| port.parse::<u16>().ok());
@@ -213,7 +253,7 @@ fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) ->
             before[name]
         )));
     }
-    folder::write(entry, &config, dir)
+    writing(config)
 }
 
 fn new_config(entry: &Entry, shape: &ClusterShape, nodes: u32, port: u16) -> Config {
@@ -289,7 +329,8 @@ impl StatusTable {
         self.news.push(format!("{:>8.1}s  {news}\n", self.began.elapsed().as_secs_f64()));
     }
 
-    fn show(&mut self, config: &Config, local: &Local, statuses: Vec<Result<StatusResponse, String>>) {
+    fn show(&mut self, config: &Config, local: &Local, client: &Client) {
+        let statuses = client.statuses();
         let leader =
             statuses.iter().flatten().filter(|it| it.leads).map(|it| (it.id, it.term)).max_by_key(|it| it.1);
         if let Some((id, term)) =
@@ -309,7 +350,8 @@ impl StatusTable {
             table += &match status {
                 Ok(status) => {
                     let style = if status.leads { GOOD } else { Default::default() };
-                    let role = role(&status);
+                    let declared = client.describe(node.id).and_then(|description| description.role);
+                    let role = declared.unwrap_or_else(|| role(&status));
                     let term = number(status.term);
                     let commit = number(status.commit_index);
                     let records = status.records;
