@@ -31,6 +31,8 @@ const MAX_LISTED: u64 = 1 << 16;
 /// assert!(at_anna.read().contains(&"milk"));
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
+///
+/// Deserializing fails if the input has [data in a field that the store lacks](crate::deserialize_strictly).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "Written<S>", bound(deserialize = "S: DotStore + Deserialize<'de>"))]
 pub struct Causal<S> {
@@ -40,7 +42,10 @@ pub struct Causal<S> {
 
 /// A deserialized [`Causal`] that has not been checked yet.
 #[derive(Deserialize)]
+#[serde(bound = "S: Deserialize<'de>")]
 struct Written<S> {
+    /// The context has the dots of an unknown field too, so skipping that field would remove its data.
+    #[serde(deserialize_with = "crate::deserialize_strictly")]
     store: S,
     context: CausalContext,
 }

@@ -123,10 +123,13 @@ impl Config {
 
 /// Part of a document, or all of it, with the updates that are in it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound(deserialize = "T: Deserialize<'de>"))]
 pub struct Known<T> {
     /// For each replica, the number of its latest update that is included.
     pub updates: VersionVector,
-    /// The content: a whole state, or a delta.
+    /// The content: a whole state, or a delta. Deserializing refuses data in an unknown field, because
+    /// `updates` would still claim it.
+    #[serde(deserialize_with = "crate::deserialize_strictly")]
     pub document: T,
 }
 
@@ -183,6 +186,7 @@ impl<T: Document> Durable for Persistent<T> {
 
 /// A message between replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound(deserialize = "T: Deserialize<'de>"))]
 pub enum CrdtMessage<T> {
     /// A delta-interval: everything that the sender joined between the version that the receiver has
     /// acknowledged and `up_to`. An empty interval, which ends at the acknowledged version, probes whether an
@@ -204,7 +208,7 @@ pub enum CrdtMessage<T> {
         up_to: u64,
     },
     /// Updates, each with a version vector of those that come before it.
-    Updates(Vec<CausalMessage<T>>),
+    Updates(#[serde(deserialize_with = "crate::deserialize_strictly")] Vec<CausalMessage<T>>),
     /// The sender has these updates. This acknowledgement is cumulative, and belongs to no particular
     /// request. It is sent after the updates are durable, so a delayed copy is still valid as long as no disk
     /// is lost.

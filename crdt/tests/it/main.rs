@@ -14,6 +14,7 @@ mod sequences;
 mod structs;
 mod trees;
 mod trial;
+mod upgrades;
 mod used_twice;
 
 use synod_crdt::ProcessId;
