@@ -167,16 +167,10 @@ impl Document for Board {
         Ok(delta)
     }
 
-    /// Returns the new part of each field. The counter is copied whole, because it has at most two numbers
-    /// for each replica.
+    /// Copies the counter whole, because recorded runs contain the hashes of such messages. It has at most two
+    /// numbers for each replica.
     fn news_in(&self, other: &Self) -> Self {
-        Board {
-            votes: other.votes.clone(),
-            topics: self.topics.news_in(&other.topics),
-            title: self.title.news_in(&other.title),
-            text: self.text.news_in(&other.text),
-            folders: self.folders.news_in(&other.folders),
-        }
+        Board { votes: other.votes.clone(), ..self.new_part_of(other) }
     }
 
     fn read(&self) -> Seen {

@@ -6,9 +6,9 @@
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, ProcessId};
 
-use crate::{CausalContext, CrdtError, DotStore, Lattice};
+use crate::{CausalContext, CrdtError, DocumentVersion, DotStore, Lattice, version::Runs};
 
-/// The maximum number of one replica's new dots that `news_in` enumerates. A state that is further ahead is
+/// The maximum number of one replica's new dots that `new_part_of` enumerates. A state that is further ahead is
 /// treated as entirely new.
 const MAX_LISTED: u64 = 1 << 16;
 
@@ -170,29 +170,10 @@ impl<S: DotStore> Causal<S> {
         Ok(delta)
     }
 
-    /// Returns the additions and removals in `other` that this state lacks. It visits each dot of this store.
-    pub(crate) fn news_in(&self, other: &Self) -> Self {
-        // The code below enumerates the new dots one by one, but one counter of a context may stand for any
-        // number of dots. So a state that is far ahead is returned whole.
-        let is_far_ahead =
-            |(process, last): (_, u64)| last.saturating_sub(self.context.up_to().get(process)) > MAX_LISTED;
-        if other.context.up_to().iter().any(is_far_ahead) {
-            return other.clone();
-        }
-
-        // Joining into an empty store under this context keeps only the additions that this state has never
-        // seen.
-        let mut store = S::default();
-        store.join(&self.context, &other.store, &other.context);
-
-        // The context gets the dots that are new here, and those whose data only the other side has removed.
-        let unseen = other.context.runs().flat_map(|(process, counters)| {
-            let seen = self.context.up_to().get(process).max(counters.start().saturating_sub(1));
-            (seen..*counters.end()).map(move |before| Dot { process, counter: before + 1 })
-        });
-        let is_removed = |dot: &Dot| other.context.contains(*dot) && !other.store.has(*dot);
-        let removed = self.store.dots().into_iter().filter(is_removed);
-        Causal { store, context: unseen.filter(|dot| !self.context.contains(*dot)).chain(removed).collect() }
+    /// Returns a delta for a replica with this context. A context does not show removals, so the delta lists
+    /// all that ever happened here. [`delta_since`](Lattice::delta_since) sends only the new ones.
+    pub fn since(&self, context: &CausalContext) -> Self {
+        self.delta_since(&DocumentVersion::of_seen(Runs::new(context.runs())))
     }
 
     /// Turns the delta of a field into the delta of its struct. `field` selects the field that the delta was
@@ -230,5 +211,51 @@ impl<S: DotStore> Lattice for Causal<S> {
             return None;
         }
         self.store.used_twice(&other.store)
+    }
+
+    /// Returns the additions and removals in `other` that this state lacks. It visits each dot of this store.
+    fn new_part_of(&self, other: &Self) -> Self {
+        // The code below enumerates the new dots one by one, but one counter of a context may stand for any
+        // number of dots. So a state that is far ahead is returned whole.
+        let is_far_ahead =
+            |(process, last): (_, u64)| last.saturating_sub(self.context.up_to().get(process)) > MAX_LISTED;
+        if other.context.up_to().iter().any(is_far_ahead) {
+            return other.clone();
+        }
+
+        // Joining into an empty store under this context keeps only the additions that this state has never
+        // seen.
+        let mut store = S::default();
+        store.join(&self.context, &other.store, &other.context);
+
+        // The context gets the dots that are new here, and those whose data only the other side has removed.
+        let unseen = other.context.runs().flat_map(|(process, counters)| {
+            let seen = self.context.up_to().get(process).max(counters.start().saturating_sub(1));
+            (seen..*counters.end()).map(move |before| Dot { process, counter: before + 1 })
+        });
+        let is_removed = |dot: &Dot| other.context.contains(*dot) && !other.store.has(*dot);
+        let removed = self.store.dots().into_iter().filter(is_removed);
+        Causal { store, context: unseen.filter(|dot| !self.context.contains(*dot)).chain(removed).collect() }
+    }
+
+    fn document_version(&self) -> DocumentVersion {
+        let seen = Runs::new(self.context.runs());
+        let removed = seen.without(&Runs::of_dots(self.store.dots()));
+        DocumentVersion::new(seen, removed)
+    }
+
+    fn delta_since(&self, version: &DocumentVersion) -> Self {
+        // A delta lists its removals dot by dot, so the whole state is smaller if they outnumber the data.
+        let stored = self.store.dots();
+        let removed = self.document_version().removed.without(&version.removed);
+        if removed.dots().nth(stored.len()).is_some() {
+            return self.clone();
+        }
+
+        // Joining into an empty store keeps only the data whose dots are not known.
+        let known = stored.into_iter().filter(|dot| version.seen.contains(*dot)).collect();
+        let mut store = S::default();
+        store.join(&known, &self.store, &self.context);
+        Causal::delta(store, removed.dots())
     }
 }

@@ -79,7 +79,11 @@ macro_rules! dot_store {
 /// The syntax is that of [`dot_store!`]. The struct cannot be the value of a map.
 ///
 /// A field is a counter, a sequence, a tree, a [`Causal`](crate::Causal) or any other lattice. A delta is a
-/// struct whose other fields are empty.
+/// struct whose other fields are empty. [`new_part_of`](crate::Lattice::new_part_of) and
+/// [`delta_since`](crate::Lattice::delta_since) ask each field, so their deltas are small too.
+///
+/// Serde drops a field that an older program does not know. Read the struct with
+/// [`deserialize_strictly`](crate::deserialize_strictly), which refuses such input.
 ///
 /// ```
 /// use synod_crdt::{Fugue, Lattice, PnCounter, ProcessId, lattice};
@@ -119,6 +123,28 @@ macro_rules! lattice {
             }
             fn used_twice(&self, other: &Self) -> ::core::option::Option<$crate::Dot> {
                 ::core::option::Option::None $(.or_else(|| $crate::Lattice::used_twice(&self.$field, &other.$field)))+
+            }
+            $crate::__deltas_by_fields!($($field),+);
+        }
+    };
+}
+
+/// Implements the methods of `Lattice` that make small deltas, by asking each field.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __deltas_by_fields {
+    ($($field:tt),+) => {
+        fn new_part_of(&self, other: &Self) -> Self {
+            Self { $($field: $crate::Lattice::new_part_of(&self.$field, &other.$field)),+ }
+        }
+        fn document_version(&self) -> $crate::DocumentVersion {
+            $crate::DocumentVersion::of_fields([
+                $((::core::stringify!($field), $crate::Lattice::document_version(&self.$field))),+
+            ])
+        }
+        fn delta_since(&self, version: &$crate::DocumentVersion) -> Self {
+            Self {
+                $($field: $crate::Lattice::delta_since(&self.$field, version.field(::core::stringify!($field)))),+
             }
         }
     };

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, ProcessId, VersionVector};
 
-use crate::{CrdtError, Lattice};
+use crate::{CrdtError, DocumentVersion, Lattice};
 
 /// A counter that only grows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -35,6 +35,15 @@ impl Lattice for GCounter {
     }
     fn latest_by(&self, replica: ProcessId) -> u64 {
         self.counts.get(replica)
+    }
+    fn new_part_of(&self, other: &Self) -> Self {
+        GCounter { counts: self.counts.new_part_of(&other.counts) }
+    }
+    fn document_version(&self) -> DocumentVersion {
+        self.counts.document_version()
+    }
+    fn delta_since(&self, version: &DocumentVersion) -> Self {
+        GCounter { counts: self.counts.delta_since(version) }
     }
 }
 
@@ -74,4 +83,5 @@ impl Lattice for PnCounter {
     fn latest_by(&self, replica: ProcessId) -> u64 {
         self.up.latest_by(replica).saturating_add(self.down.latest_by(replica))
     }
+    crate::__deltas_by_fields!(up, down);
 }

@@ -5,7 +5,7 @@ use alloc::collections::BTreeSet;
 
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
-use crate::CrdtError;
+use crate::{CrdtError, DocumentVersion, version::Runs};
 
 /// A state that can be joined with any other of its type. `Default` is the state before any update.
 ///
@@ -68,13 +68,57 @@ pub trait Lattice: Clone + Default + Eq {
         self.join(other);
         Ok(())
     }
+
+    /// Returns the part of `other` that is new here: joining it has the same effect as joining `other`. A
+    /// replica that relays only this part keeps its messages small. The default returns all of `other`.
+    fn new_part_of(&self, other: &Self) -> Self {
+        other.clone()
+    }
+
+    /// Describes what this replica has, for a peer's [`delta_since`](Lattice::delta_since). It visits the
+    /// whole state. The default claims to have nothing.
+    fn document_version(&self) -> DocumentVersion {
+        DocumentVersion::default()
+    }
+
+    /// Returns a delta with all that a replica of this version lacks, including removals. Neither side has to
+    /// remember the other.
+    ///
+    /// ```
+    /// use synod_crdt::{Fugue, Lattice, ProcessId};
+    ///
+    /// let (anna, ben) = (ProcessId(1), ProcessId(2));
+    /// let mut at_anna = Fugue::default();
+    /// at_anna.insert_all(anna, 0, "Hello".chars())?;
+    /// let mut at_ben = at_anna.clone();
+    /// at_anna.delete(4)?;
+    ///
+    /// let question = at_ben.document_version();
+    /// at_ben.receive(ben, &at_anna.delta_since(&question))?;
+    /// assert_eq!(at_ben, at_anna);
+    /// # Ok::<(), synod_crdt::CrdtError>(())
+    /// ```
+    ///
+    /// The default returns the whole state. So do `BTreeSet` and [`TwoPhaseSet`](crate::TwoPhaseSet), which do
+    /// not number their updates.
+    ///
+    /// **A reused ID may go unnoticed.** The delta leaves out each update whose ID the peer knows, so
+    /// [`receive`](Lattice::receive) cannot compare the two updates of that ID. Draw a new replica ID at each
+    /// start.
+    fn delta_since(&self, _version: &DocumentVersion) -> Self {
+        self.clone()
+    }
+}
+
+/// Returns a stamp as the dot that stands for it in a version or an error.
+pub(crate) fn dot_of(stamp: LamportStamp) -> Dot {
+    Dot { process: stamp.process, counter: stamp.time }
 }
 
 /// Adds a stamp to a vector of each replica's latest time, which answers [`Lattice::latest_by`] without a
 /// scan.
 pub(crate) fn record_latest(latest: &mut VersionVector, stamp: LamportStamp) {
-    let dot = Dot { process: stamp.process, counter: stamp.time };
-    latest.insert_up_to(dot).expect("a sparse vector has a place for every process");
+    latest.insert_up_to(dot_of(stamp)).expect("a sparse vector has a place for every process");
 }
 
 /// Joins counters by their maximum.
@@ -85,6 +129,21 @@ impl Lattice for VersionVector {
     fn latest_by(&self, replica: ProcessId) -> u64 {
         self.get(replica)
     }
+    fn new_part_of(&self, other: &Self) -> Self {
+        counters_unless(other, |dot| self.contains(dot))
+    }
+    fn document_version(&self) -> DocumentVersion {
+        DocumentVersion::of_seen(Runs::new(self.iter().map(|(process, last)| (process, 1..=last))))
+    }
+    fn delta_since(&self, version: &DocumentVersion) -> Self {
+        counters_unless(self, |dot| version.seen.contains(dot))
+    }
+}
+
+/// Returns the counters of a vector, without those whose latest update is known.
+fn counters_unless(vector: &VersionVector, is_known: impl Fn(Dot) -> bool) -> VersionVector {
+    let unknown = vector.iter().filter(|&(process, counter)| !is_known(Dot { process, counter }));
+    VersionVector::of(unknown).expect("a sparse vector has a place for every process")
 }
 
 /// The grow-only set, whose join is the union.
@@ -98,5 +157,8 @@ impl<E: Clone + Ord> Lattice for BTreeSet<E> {
     }
     fn latest_by(&self, _: ProcessId) -> u64 {
         0
+    }
+    fn new_part_of(&self, other: &Self) -> Self {
+        other.difference(self).cloned().collect()
     }
 }

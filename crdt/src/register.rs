@@ -5,9 +5,11 @@ use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, Timestamp};
 
 use crate::{
-    Causal, CrdtError, DotFun, DotStore, Lattice, dot_store,
+    Causal, CrdtError, DocumentVersion, DotFun, DotStore, Lattice, dot_store,
     dotted::{compares_its_values, is_itself, is_same},
+    lattice::dot_of,
     map::MapValue,
+    version::Runs,
 };
 
 /// A register in which the write with the highest timestamp wins. The others are lost.
@@ -124,7 +126,17 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
         if other.stamp() != Some(stamp) || self == other {
             return None;
         }
-        Some(Dot { process: stamp.process, counter: stamp.time })
+        Some(dot_of(stamp))
+    }
+    fn new_part_of(&self, other: &Self) -> Self {
+        if self.loses_to(other) { other.clone() } else { Self::default() }
+    }
+    fn document_version(&self) -> DocumentVersion {
+        DocumentVersion::of_seen(Runs::of_dots(self.stamp().map(dot_of)))
+    }
+    fn delta_since(&self, version: &DocumentVersion) -> Self {
+        let is_known = self.stamp().is_some_and(|stamp| version.seen.contains(dot_of(stamp)));
+        if is_known { Self::default() } else { self.clone() }
     }
 }
 

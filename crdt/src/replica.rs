@@ -53,10 +53,9 @@ pub trait Document: Lattice + Data {
     }
 
     /// Returns the part of `other` that is new here: joining it has the same effect as joining `other`. A
-    /// replica keeps and relays only that part. The default returns all of `other`, so delta-intervals grow
-    /// to whole states.
+    /// replica keeps and relays only that part. The default is [`Lattice::new_part_of`].
     fn news_in(&self, other: &Self) -> Self {
-        other.clone()
+        Lattice::new_part_of(self, other)
     }
 
     /// Returns the visible content. Replicas with the same updates return the same.

@@ -36,7 +36,12 @@ use core::{
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
-use crate::{CrdtError, Lattice, dotted::is_same, lattice::record_latest};
+use crate::{
+    CrdtError, DocumentVersion, Lattice,
+    dotted::is_same,
+    lattice::{dot_of, record_latest},
+    version::Runs,
+};
 
 mod order;
 use order::{Depth, Order};
@@ -268,14 +273,10 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
         Ok(Self::from(alloc::vec![(id, Element { place, value: None })]))
     }
 
-    /// Returns the elements of `other` that are missing here, or that are deleted only there.
-    pub(crate) fn news_in(&self, other: &Self) -> Self {
-        let is_news = |(id, theirs): &(&ElementId, &Element<V>)| {
-            self.elements.get(id).is_none_or(|ours| ours.value.is_some() && theirs.value.is_none())
-        };
-        Self::from(Vec::from_iter(
-            other.elements.iter().filter(is_news).map(|(id, theirs)| (*id, theirs.clone())),
-        ))
+    /// Returns the elements that are wanted, as a delta.
+    fn part(&self, is_wanted: impl Fn(ElementId, &Element<V>) -> bool) -> Self {
+        let wanted = self.elements.iter().filter(|(id, element)| is_wanted(**id, element));
+        Self::from(Vec::from_iter(wanted.map(|(id, element)| (*id, element.clone()))))
     }
 
     /// Returns the local elements that `other` also has.
@@ -410,7 +411,29 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
             self.elements.get(id).is_some_and(|ours| !ours.may_be(theirs))
         };
         let (id, _) = other.elements.iter().find(differs)?;
-        Some(Dot { process: id.process, counter: id.time })
+        Some(dot_of(*id))
+    }
+
+    /// Returns the elements of `other` that are missing here, or that are deleted only there.
+    fn new_part_of(&self, other: &Self) -> Self {
+        other.part(|id, theirs| {
+            self.elements.get(&id).is_none_or(|ours| ours.value.is_some() && theirs.value.is_none())
+        })
+    }
+
+    fn document_version(&self) -> DocumentVersion {
+        let deleted = self.elements.iter().filter(|(_, element)| element.value.is_none());
+        DocumentVersion::new(
+            Runs::of_dots(self.elements.keys().copied().map(dot_of)),
+            Runs::of_dots(deleted.map(|(id, _)| dot_of(*id))),
+        )
+    }
+
+    fn delta_since(&self, version: &DocumentVersion) -> Self {
+        self.part(|id, element| {
+            let known = if element.value.is_some() { &version.seen } else { &version.removed };
+            !known.contains(dot_of(id))
+        })
     }
 }
 

@@ -54,6 +54,7 @@ impl<E: Clone + Ord> Lattice for TwoPhaseSet<E> {
     fn latest_by(&self, _: ProcessId) -> u64 {
         0
     }
+    crate::__deltas_by_fields!(added, removed);
 }
 
 /// A set in which an addition wins over a concurrent removal. Also called observed-remove set: a removal

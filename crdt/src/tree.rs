@@ -19,7 +19,11 @@ use core::{iter, ops::Bound};
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
-use crate::{CrdtError, Lattice, lattice::record_latest};
+use crate::{
+    CrdtError, DocumentVersion, Lattice,
+    lattice::{dot_of, record_latest},
+    version::Runs,
+};
 
 mod late;
 mod hash;
@@ -118,10 +122,10 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
         Ok(Self::from(alloc::vec![(stamp, moved)]))
     }
 
-    /// Returns the moves of `other` that are missing here.
-    pub(crate) fn news_in(&self, other: &Self) -> Self {
-        let news = other.log.iter().filter(|(stamp, _)| !self.log.contains_key(stamp));
-        Self::from(Vec::from_iter(news.map(|(stamp, moved)| (*stamp, moved.clone()))))
+    /// Returns the moves that are not known, as a delta.
+    fn moves_unless(&self, is_known: impl Fn(LamportStamp) -> bool) -> Self {
+        let unknown = self.log.iter().filter(|(stamp, _)| !is_known(**stamp));
+        Self::from(Vec::from_iter(unknown.map(|(stamp, moved)| (*stamp, moved.clone()))))
     }
 
     /// Returns the local moves that `other` also has.
@@ -254,7 +258,19 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
             self.log.get(stamp).is_some_and(|ours| ours != *theirs)
         };
         let (stamp, _) = other.log.iter().find(differs)?;
-        Some(Dot { process: stamp.process, counter: stamp.time })
+        Some(dot_of(*stamp))
+    }
+
+    fn new_part_of(&self, other: &Self) -> Self {
+        other.moves_unless(|stamp| self.log.contains_key(&stamp))
+    }
+
+    fn document_version(&self) -> DocumentVersion {
+        DocumentVersion::of_seen(Runs::of_dots(self.log.keys().copied().map(dot_of)))
+    }
+
+    fn delta_since(&self, version: &DocumentVersion) -> Self {
+        self.moves_unless(|stamp| version.seen.contains(dot_of(stamp)))
     }
 }
 

@@ -11,6 +11,7 @@ mod registers;
 mod replicas;
 mod saved;
 mod sequences;
+mod small_deltas;
 mod structs;
 mod trees;
 mod trial;
