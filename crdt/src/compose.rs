@@ -5,8 +5,9 @@
 /// or a field of another such struct.
 ///
 /// A field is an add-wins or remove-wins set, a flag, a map, a
-/// [`MultiValueRegister`](crate::MultiValueRegister), a [`LastWrite`](crate::LastWrite) or another such
-/// struct. Counters, sequences and trees have no dots: see [`lattice!`](crate::lattice!).
+/// [`MultiValueRegister`](crate::MultiValueRegister), a [`LastWrite`](crate::LastWrite), a
+/// [`DotCounter`](crate::DotCounter), a [`DotSequence`](crate::DotSequence) or another such struct. A tree has
+/// no dots: see [`lattice!`](crate::lattice!).
 /// [`in_field`](crate::Causal::in_field) turns the delta of a field into that of the struct.
 ///
 /// ```

@@ -29,7 +29,8 @@ use crate::{
 /// so a store that can grow large must override them.
 #[diagnostic::on_unimplemented(
     note = "for a struct of dot stores, use `synod_crdt::dot_store!`; as a field, `LastWrite` replaces `LastWriterWins`",
-    note = "counters, sequences and trees have no dots: keep them beside the map, with `synod_crdt::lattice!`"
+    note = "as a field, `DotCounter` replaces `PnCounter`, and `DotSequence` replaces `Fugue`",
+    note = "a tree has no dots: keep it beside the map, with `synod_crdt::lattice!`"
 )]
 pub trait DotStore: Clone + Default + Eq {
     /// Returns the dots of the updates whose data is in this store.
@@ -122,6 +123,14 @@ impl<V> DotFun<V> {
     /// Returns the store that holds only this value, under this dot.
     pub fn of(dot: Dot, value: V) -> DotFun<V> {
         DotFun(Dotted::One((dot, value)))
+    }
+
+    pub(crate) fn of_all(entries: impl IntoIterator<Item = (Dot, V)>) -> DotFun<V> {
+        DotFun(entries.into_iter().collect())
+    }
+
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (&Dot, &V)> {
+        self.0.entries()
     }
 
     /// Returns the values in the order of their dots.

@@ -7,7 +7,7 @@ use crate::{Causal, DotMap, DotStore, dot_store};
 /// and so does the key.
 ///
 /// It shows only keys whose value differs from the default. So a list disappears with its last element, and
-/// so does a flag that is reset.
+/// so do a flag that is reset and a counter at 0.
 ///
 /// ```
 /// use synod_crdt::{AddWinsSet, Causal, Lattice, ObservedRemoveMap, ProcessId};
@@ -34,8 +34,8 @@ pub struct ObservedRemoveMap<K: Ord, V: MapValue>(
 );
 dot_store!(ObservedRemoveMap<K, V> { 0 } where K: Clone + Ord, V: MapValue);
 
-/// A type that can be the value of a map: any type with dots, a [struct of them](crate::dot_store), and
-/// [`LastWriterWins`](crate::LastWriterWins).
+/// A type that can be the value of a map: any type with dots, a [struct of them](crate::dot_store),
+/// [`LastWriterWins`](crate::LastWriterWins), [`PnCounter`](crate::PnCounter) and [`Fugue`](crate::Fugue).
 pub trait MapValue: Clone + Eq {
     /// The form in which a map stores the value. A type with dots is its own store.
     type Store: DotStore;

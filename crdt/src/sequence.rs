@@ -67,7 +67,7 @@ pub struct Place {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-enum Side {
+pub(crate) enum Side {
     Left,
     Right,
 }

@@ -2,8 +2,8 @@
 //! its own expectation.
 #![deny(unfulfilled_lint_expectations)]
 use synod_crdt::{
-    AddWinsSet, Causal, DisableWinsFlag, Dot, DotSet, EnableWinsFlag, LastWrite, MultiValueRegister,
-    ObservedRemoveMap, RemoveWinsSet, Timestamp,
+    AddWinsSet, Causal, DisableWinsFlag, Dot, DotCounter, DotSequence, DotSet, EnableWinsFlag, LastWrite,
+    MultiValueRegister, ObservedRemoveMap, RemoveWinsSet, Timestamp,
 };
 
 use crate::ANNA;
@@ -70,4 +70,17 @@ fn the_delta_of_an_applied_update_may_be_discarded() {
     let mut set: Causal<AddWinsSet<u8>> = Causal::default();
     set.update(ANNA, |set, dot| set.add(7, dot)).unwrap();
     assert!(set.read().contains(&7));
+}
+
+#[test]
+fn discarding_the_delta_of_a_counter_or_sequence_in_a_map_warns() {
+    let (votes, text) = (DotCounter::default(), DotSequence::default());
+    each_warns!(votes.add(1, DOT), votes.clear());
+    each_warns!(
+        text.insert(0, 7, DOT),
+        text.insert_all(0, [7], DOT),
+        text.delete(0),
+        text.delete_range(0..1),
+        text.clear()
+    );
 }

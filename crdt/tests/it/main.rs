@@ -13,6 +13,7 @@ mod saved;
 mod sequences;
 mod small_deltas;
 mod structs;
+mod tasks;
 mod trees;
 mod trial;
 mod upgrades;

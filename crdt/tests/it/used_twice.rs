@@ -6,8 +6,8 @@ use std::fmt::Debug;
 use insta::assert_snapshot;
 use serde::{Serialize, de::DeserializeOwned};
 use synod_crdt::{
-    AddWinsSet, Causal, ClockError, CrdtError, Dot, DotStore, Fugue, LastWriterWins, Lattice, MovableTree,
-    MultiValueRegister, ObservedRemoveMap, RemoveWinsSet,
+    AddWinsSet, Causal, ClockError, CrdtError, Dot, DotCounter, DotSequence, DotStore, Fugue, LastWriterWins,
+    Lattice, MovableTree, MultiValueRegister, ObservedRemoveMap, RemoveWinsSet,
     board::{Board, Change},
     replica::Document,
 };
@@ -58,6 +58,8 @@ fn a_copy_that_goes_on_from_an_older_file() {
         _ => list.add(item, dot),
     });
     assert_reuse_is_detected_in(MultiValueRegister::<String>::write);
+    assert_reuse_is_detected_in(|text: &DotSequence<String>, word, dot| text.insert(0, word, dot));
+    assert_reuse_is_detected_in(|votes: &DotCounter, item, dot| votes.add(item.as_bytes()[0].into(), dot));
     type Lists = ObservedRemoveMap<String, AddWinsSet<String>>;
     assert_reuse_is_detected_in(|lists: &Lists, item, dot| {
         lists.update(item.clone(), |list| list.add(item, dot))

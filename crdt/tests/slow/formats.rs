@@ -88,11 +88,13 @@ struct Stores {
     by_tuple: ObservedRemoveMap<(u64, ()), EnableWinsFlag>,
     by_struct: ObservedRemoveMap<Dot, DisableWinsFlag>,
     by_unit: DotMap<(), DotFun<()>>,
+    votes: DotCounter,
+    list: DotSequence<Value>,
 }
-dot_store!(Stores { add_wins, remove_wins, by_value, by_integer, by_tuple, by_struct, by_unit });
+dot_store!(Stores { add_wins, remove_wins, by_value, by_integer, by_tuple, by_struct, by_unit, votes, list });
 
 impl Stores {
-    const CHANGES: u8 = 7;
+    const CHANGES: u8 = 9;
 
     fn change(&self, which: u8, value: Value, removes: bool, dot: Dot) -> Causal<Self> {
         let number = dot.process.0;
@@ -119,6 +121,8 @@ impl Stores {
                 .by_struct
                 .update(dot, |flag| flag.disable(dot))
                 .in_field(|all: &mut Self| &mut all.by_struct),
+            6 => self.votes.add(i64::MIN, dot).in_field(|all: &mut Self| &mut all.votes),
+            7 => self.list.insert(0, value, dot).in_field(|all: &mut Self| &mut all.list),
             _ => {
                 Causal::delta(Stores { by_unit: DotMap::of((), DotFun::of(dot, ())), ..Self::default() }, [])
             }
@@ -186,6 +190,7 @@ proptest! {
     fn states_and_deltas_survive_each_format(steps in steps(values())) {
         for state in &states_and_deltas(&steps) {
             survives(state);
+            survives(&state.document_version());
         }
     }
 
