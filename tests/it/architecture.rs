@@ -114,6 +114,12 @@ const RULES: &[Rule] = &[
         "it is an algorithm, whose digests are SHA-256 of JSON",
     ),
     rule(
+        "crdt",
+        &["protocol", "protocol-codec", "vector-clock"],
+        SERDE,
+        "it is an algorithm, whose check of the laws saves a document as real nodes do",
+    ),
+    rule(
         "text",
         &["vector-clock", "crdt"],
         &["flate2", "ropey", "serde", "thiserror"],
@@ -257,8 +263,6 @@ const IN_TESTS: &[(&str, &[&str])] = &[
     ("protocol-codec-tests", &["protocol-codec"]),
     ("model-check-tests", &["model-check"]),
     ("simulator-tests", &["simulator", "runtime-log"]),
-    // Real nodes store CRDTs in this encoding, so the tests open samples of it.
-    ("crdt", &["protocol-codec"]),
     // The tests of spans need runs with faults.
     ("telemetry", &["simulator"]),
     // These tests need runs of real algorithms.

@@ -1,10 +1,13 @@
 //! The invariants that need the history of a run: what each update did, and what its author had seen.
-use alloc::{collections::BTreeMap, format, vec::Vec};
+use alloc::{collections::BTreeMap, format, string::ToString, vec::Vec};
 
-use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
+use synod_protocol::{Effect, Input, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
 use synod_vector_clock::{Dot, VersionVector};
 
-use super::{CrdtEvent, Document, Known, Record, Replica, process, watch::STRONG_CONVERGENCE};
+use super::{
+    CrdtEvent, Document, Known, Record, Replica, Request, Watch, process, watch::STRONG_CONVERGENCE,
+};
+use crate::laws::{BrokenLaw, Subject};
 
 const CAUSAL_CONSISTENCY: &str = "Causal Consistency";
 
@@ -12,13 +15,21 @@ const CAUSAL_CONSISTENCY: &str = "Causal Consistency";
 /// total cost then stays linear in the length of the run.
 const COMPARISON_INTERVAL_DIVISOR: u64 = 512;
 
-/// Checks each replica against the updates that it has. Unlike [`Watch`](super::Watch), it needs no second
+/// Checking the laws copies the document many times. So only this many updates of a run are checked against
+/// the laws of an update, and fewer against all laws. After that, one is checked whenever their number doubles.
+const UPDATES_CHECKED: usize = 64;
+const UPDATES_FULLY_CHECKED: usize = 8;
+
+/// Checks each replica against the updates that it has. Unlike [`Watch`], which it includes, it needs no second
 /// replica that has the same updates at the same moment.
 ///
 /// | property | says |
 /// |---|---|
 /// | Strong Convergence | a document is the join of the deltas of its updates, so equal updates give equal documents at any two times |
 /// | Causal Consistency | no replica has an update without those that its author had seen |
+///
+/// A wrong join would spoil the expected document too. So the early updates of a run, and a few later ones, are
+/// also checked against each [`Law`](crate::laws::Law). A broken law violates Strong Convergence.
 #[derive(Clone, Debug, Default)]
 pub struct History<T> {
     /// The delta of each update, with the updates that its author had before it.
@@ -79,6 +90,38 @@ impl<T: Document> History<T> {
         Err(Violation::new(STRONG_CONVERGENCE, message))
     }
 
+    /// Checks the laws for a change at this replica. It must run before the expected state gets the update.
+    fn check_laws(
+        &self,
+        id: NodeId,
+        change: &T::Change,
+        nodes: Nodes<'_, Replica<T>>,
+    ) -> Result<(), BrokenLaw> {
+        let updates = self.made.len();
+        let is_due = |limit| updates <= limit || updates.is_power_of_two();
+        let Some((expected, _)) = self.expected.get(&id).filter(|_| is_due(UPDATES_CHECKED)) else {
+            return Ok(());
+        };
+
+        let subject = Subject::<T, _>::of_document();
+        let updated = subject.check_update(&expected.document, process(id), change)?;
+        let Some((after, delta)) = updated.filter(|_| is_due(UPDATES_FULLY_CHECKED)) else { return Ok(()) };
+
+        // The laws of the join need two more states. The other replicas take turns, and the empty document stands
+        // in for missing ones.
+        let empty = T::default();
+        let others = nodes.iter().filter(|(other, _)| *other != id);
+        let mut others =
+            Vec::from_iter(others.map(|(other, node)| (other.to_string(), &node.known().document)));
+        others.resize(others.len().max(2), ("empty".into(), &empty));
+        let [b, c] = [updates, updates + 1].map(|turn| &others[turn % others.len()]);
+        subject.check_outcome(
+            [(&id.to_string(), &expected.document), (&b.0, b.1), (&c.0, c.1)],
+            &delta,
+            &after,
+        )
+    }
+
     /// Records an update of this replica. It replaces an update with the same dot that was lost in a crash.
     fn record_update(&mut self, id: NodeId, counter: u64, record: &Record<T>) {
         let delta = match record {
@@ -117,8 +160,18 @@ impl<T: Document> Observer<Replica<T>> for History<T> {
         if let [Effect::Event(CrdtEvent::Changed { update }), Effect::Persist(record), ..] = effects {
             self.record_update(id, *update, record);
         }
+        if let StepKind::Handled { input, .. } = &step.what
+            && let Input::Request(_, Request::Change(change)) = &**input
+            && let Err(broken) = self.check_laws(id, change, nodes)
+        {
+            return Err(Violation::new(STRONG_CONVERGENCE, format!("when {id} makes {change:?}, {broken}")));
+        }
+
         let wrote = effects.iter().any(|effect| matches!(effect, Effect::Persist(_)));
-        if wrote { self.check(id, known) } else { Ok(()) }
+        if wrote {
+            self.check(id, known)?;
+        }
+        Watch.observe(step, nodes)
     }
 }
 

@@ -8,12 +8,13 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 use synod_crdt::{
     AddWinsSet, Causal, DisableWinsFlag, EnableWinsFlag, Fugue, GCounter, LastWriterWins, MovableTree,
-    MultiValueRegister, PnCounter, RemoveWinsSet, Rga, TwoPhaseSet,
+    MultiValueRegister, PnCounter, RemoveWinsSet, Rga, TwoPhaseSet, board::Board, laws,
 };
 
 use crate::{
+    news::CHANGES,
     on_trial::{ListOp, MapOp, Nested, SetOp},
-    trial::{check, steps},
+    trial::{assert_keeps_the_laws, check, steps},
 };
 
 /// Few elements make conflicts likely.
@@ -86,4 +87,29 @@ proptest! {
 
     #[test]
     fn fugue(steps in steps(list_op())) { check::<Fugue<u8>>(steps)?; }
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_type_passes_the_public_check() {
+    assert_keeps_the_laws::<GCounter>(any::<u8>());
+    assert_keeps_the_laws::<PnCounter>(any::<i8>());
+    assert_keeps_the_laws::<BTreeSet<u8>>(0..5u8);
+    assert_keeps_the_laws::<TwoPhaseSet<u8>>(set_op(3));
+    assert_keeps_the_laws::<Causal<AddWinsSet<u8>>>(set_op(3));
+    assert_keeps_the_laws::<Causal<RemoveWinsSet<u8>>>(set_op(3));
+    assert_keeps_the_laws::<LastWriterWins<u8>>(any::<u8>());
+    assert_keeps_the_laws::<Causal<MultiValueRegister<u8>>>(any::<u8>());
+    assert_keeps_the_laws::<Causal<EnableWinsFlag>>(any::<bool>());
+    assert_keeps_the_laws::<Causal<DisableWinsFlag>>(any::<bool>());
+    assert_keeps_the_laws::<Causal<Nested>>(map_op());
+    assert_keeps_the_laws::<MovableTree<u8, ()>>((1..6u8, 0..6u8));
+    assert_keeps_the_laws::<Rga<u8>>(list_op());
+    assert_keeps_the_laws::<Fugue<u8>>(list_op());
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_board_passes_the_public_check() {
+    laws::check::<Board>(&CHANGES).unwrap();
 }

@@ -1,12 +1,14 @@
 //! The laws of all types, the results of concurrent updates, and bad input.
 mod at_once;
 mod bad_input;
+mod checker;
 mod dialogues;
 mod discarded_delta_warns;
 mod large;
 mod laws;
 mod news;
 mod on_trial;
+mod pantry;
 mod registers;
 mod replicas;
 mod saved;

@@ -7,7 +7,7 @@ use synod_crdt::{
 
 use crate::trial::joined;
 
-const CHANGES: [Change; 11] = [
+pub(crate) const CHANGES: [Change; 11] = [
     Change::Vote(1),
     Change::Tag { topic: 1, tag: 1 },
     Change::Tag { topic: 2, tag: 1 },

@@ -8,7 +8,7 @@ use synod_crdt::{Causal, DotCounter, DotSequence, Lattice, ObservedRemoveMap, Pr
 
 use crate::{
     ANNA, BEN,
-    trial::{Modelled, Run, check, joined, steps},
+    trial::{Modelled, Run, assert_keeps_the_laws, check, joined, steps},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,6 +101,12 @@ fn edit() -> impl Strategy<Value = Edit> {
         2 => (-1..3i8).prop_map(Edit::Vote),
         2 => Just(Edit::Remove),
     ]
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_list_of_tasks_keeps_the_laws() {
+    assert_keeps_the_laws::<Causal<Tasks>>((0..2u8, edit()));
 }
 
 type Text = Causal<DotSequence<u32>>;

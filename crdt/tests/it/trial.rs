@@ -2,9 +2,12 @@
 //! deltas in any order. After each step, the visible value is compared with a reference model.
 use std::{collections::BTreeSet, fmt::Debug};
 
-use proptest::{prelude::*, sample::Index};
+use proptest::{prelude::*, sample::Index, strategy::ValueTree, test_runner::TestRunner};
 use serde::{Serialize, de::DeserializeOwned};
-use synod_crdt::{Lattice, ProcessId};
+use synod_crdt::{
+    Lattice, ProcessId,
+    laws::{check_joins, check_lattice},
+};
 
 pub(crate) const REPLICAS: usize = 3;
 
@@ -145,7 +148,8 @@ pub(crate) fn check<T: Modelled>(steps: Vec<Step<T::Op>>) -> Result<(), TestCase
         prop_assert_eq!(states[at].read(), T::expected(&run, &arrived[at]));
         prop_assert_eq!(&joined(&states[at], &before), &states[at], "a state only grows");
     }
-    check_laws(&states)?;
+    check_joins([&states[0], &states[1], &states[2]])?;
+    prop_assert_eq!(&joined(&states[0], &T::default()), &states[0], "nothing is the least state");
 
     // Replicas that have all updates are equal, however the updates arrived.
     let all = states.iter().fold(T::default(), |all, state| joined(&all, state));
@@ -158,11 +162,10 @@ pub(crate) fn check<T: Modelled>(steps: Vec<Step<T::Op>>) -> Result<(), TestCase
     Ok(())
 }
 
-fn check_laws<T: Lattice + Debug>(states: &[T]) -> Result<(), TestCaseError> {
-    let [a, b, c] = states else { panic!("three states") };
-    prop_assert_eq!(&joined(a, a), a, "idempotent");
-    prop_assert_eq!(&joined(a, &T::default()), a, "nothing is the least state");
-    prop_assert_eq!(joined(a, b), joined(b, a), "commutative");
-    prop_assert_eq!(joined(&joined(a, b), c), joined(a, &joined(b, c)), "associative");
-    Ok(())
+/// Checks every law with `check_lattice`, under some changes that the strategy draws.
+pub(crate) fn assert_keeps_the_laws<T: Modelled>(op: impl Strategy<Value = T::Op>) {
+    let ops = prop::collection::vec(op, 24).new_tree(&mut TestRunner::deterministic()).expect("no filter");
+    let update = |state: &mut T, replica, op: &T::Op| Ok(state.execute(replica, op));
+    let reload = |state: &T| serde_json::to_vec(state).and_then(|json| serde_json::from_slice(&json));
+    check_lattice(&ops.current(), update, reload).unwrap();
 }
