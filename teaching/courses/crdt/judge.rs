@@ -1,10 +1,14 @@
 //! The parts of the lab `crdt`. The judge keeps a list of all updates, and works out from it what each
-//! replica should read.
+//! replica should read. The library's `check_lattice` tests the laws of the join.
 //!
 //! Each public function checks one graded part of the student's code.
-use std::{collections::BTreeSet, fmt::Debug};
+use std::{
+    collections::BTreeSet,
+    fmt::{self, Debug},
+};
 
 use crdt::{Counter, Register, Replica, Set};
+use synod_crdt::{Lattice, ProcessId, laws::check_lattice};
 use synod_lab::Draws;
 use synod_teaching_judge::{Done, Trial, Verdict, check_claim};
 
@@ -25,10 +29,10 @@ pub fn counters_converge(trial: &Trial) -> Verdict {
         run.update(1, 5)?;
         run.join(2, 5)?;
         // An old state arrives late.
-        run.join(2, 1)?;
-        run.keeps_all_laws()
+        run.join(2, 1)
     })?;
-    trial.cases(500, |nth, draws| Run::<Counter>::drawn(2 + nth / 30, draws)?.keeps_the_laws(draws))
+    check_claim(|| keeps_the_laws::<Counter>(&[1, 3, -2]))?;
+    trial.cases(500, |nth, draws| Run::<Counter>::drawn(2 + nth / 30, draws).map(drop))
 }
 
 pub fn a_later_write_wins(trial: &Trial) -> Verdict {
@@ -52,10 +56,10 @@ pub fn registers_converge(trial: &Trial) -> Verdict {
     check_claim(|| {
         let mut run = Run::<Register>::default();
         let writes = [(1, 'b'), (2, 'a'), (3, 'c'), (1, 'd')];
-        writes.into_iter().try_for_each(|(replica, letter)| run.update(replica, letter))?;
-        run.keeps_all_laws()
+        writes.into_iter().try_for_each(|(replica, letter)| run.update(replica, letter))
     })?;
-    trial.cases(500, |nth, draws| Run::<Register>::drawn(2 + nth / 30, draws)?.keeps_the_laws(draws))
+    check_claim(|| keeps_the_laws::<Register>(&['a', 'b', 'c']))?;
+    trial.cases(500, |nth, draws| Run::<Register>::drawn(2 + nth / 30, draws).map(drop))
 }
 
 pub fn a_removal_removes_what_it_saw(_: &Trial) -> Verdict {
@@ -90,10 +94,11 @@ pub fn sets_converge(trial: &Trial) -> Verdict {
         run.join(2, 2)?;
         run.update(3, Change::Add('b'))?;
         run.join(2, 7)?;
-        run.join(1, 8)?;
-        run.keeps_all_laws()
+        run.join(1, 8)
     })?;
-    trial.cases(1000, |nth, draws| Run::<Set>::drawn(2 + nth / 50, draws)?.keeps_the_laws(draws))
+    let changes = [Change::Add('a'), Change::Add('b'), Change::Remove('a'), Change::Remove('b')];
+    check_claim(|| keeps_the_laws::<Set>(&changes))?;
+    trial.cases(1000, |nth, draws| Run::<Set>::drawn(2 + nth / 50, draws).map(drop))
 }
 
 pub fn a_set_stays_small(trial: &Trial) -> Verdict {
@@ -130,6 +135,47 @@ trait Replicated: Clone + Debug + Default + Eq {
     fn reading(&self) -> String;
     /// Returns the readings that are correct for a replica which has received these updates.
     fn allowed(known: &[&Update<Self>]) -> Vec<String>;
+}
+
+/// A student's type as a lattice of the library.
+#[derive(Clone, Default, PartialEq, Eq)]
+struct State<T>(T);
+
+impl<T: Replicated> Lattice for State<T> {
+    fn join(&mut self, other: &Self) {
+        self.0.merge(&other.0);
+    }
+
+    fn latest_by(&self, _: ProcessId) -> u64 {
+        0
+    }
+}
+
+impl<T: Debug> Debug for State<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// Checks the laws under these changes. The lab has no deltas and saves nothing, so a copy of the state stands
+/// in for both.
+fn keeps_the_laws<T: Replicated>(changes: &[T::Change]) -> Done {
+    let update = |state: &mut State<T>, ProcessId(replica), change: &Worded<T>| {
+        state.0.change(replica as Replica, change.0);
+        Ok(state.clone())
+    };
+    let changes: Vec<_> = changes.iter().copied().map(Worded).collect();
+    check_lattice(&changes, update, |state| Ok::<_, String>(state.clone()))
+        .map_err(|broken| broken.to_string())
+}
+
+/// A change that prints as the other feedback words it.
+struct Worded<T: Replicated>(T::Change);
+
+impl<T: Replicated> Debug for Worded<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "an update that {}", T::words(self.0))
+    }
 }
 
 struct Update<T: Replicated> {
@@ -204,47 +250,6 @@ impl<T: Replicated> Run<T> {
             ));
         }
         self.moments.push(now);
-        Ok(())
-    }
-
-    /// Tries the laws on some states of this run.
-    fn keeps_the_laws(&self, draws: &mut Draws) -> Done {
-        self.laws_hold_for(
-            (0..8).map(|_| [(); 3].map(|()| 1 + draws.below(self.moments.len() as u64) as usize)),
-        )
-    }
-
-    /// Tries the laws on each three states of this run.
-    fn keeps_all_laws(&self) -> Done {
-        let steps = self.moments.len();
-        self.laws_hold_for(
-            (0..steps.pow(3)).map(|nth| [nth / steps / steps, nth / steps, nth].map(|it| 1 + it % steps)),
-        )
-    }
-
-    fn laws_hold_for(&self, steps: impl Iterator<Item = [usize; 3]>) -> Done {
-        let join = |one: &T, other: &T| {
-            let mut joined = one.clone();
-            joined.merge(other);
-            joined
-        };
-        for [i, j, k] in steps {
-            let [a, b, c] = [i, j, k].map(|step| &self.moments[step - 1].state);
-            let laws = [
-                (format!("s{i} ⊔ s{i} should equal s{i}"), join(a, a), a.clone()),
-                (format!("s{i} ⊔ s{j} should equal s{j} ⊔ s{i}"), join(a, b), join(b, a)),
-                (
-                    format!("(s{i} ⊔ s{j}) ⊔ s{k} should equal s{i} ⊔ (s{j} ⊔ s{k})"),
-                    join(&join(a, b), c),
-                    join(a, &join(b, c)),
-                ),
-            ];
-            if let Some((law, left, right)) = laws.iter().find(|(_, left, right)| left != right) {
-                return self.fails(&format!(
-                    "{law}, where s{i} is the state after step {i}\n  left:  {left:?}\n  right: {right:?}"
-                ));
-            }
-        }
         Ok(())
     }
 
