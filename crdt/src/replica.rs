@@ -346,6 +346,16 @@ impl<T: Document> Replica<T> {
         }
     }
 
+    /// Returns how many updates this replica knows to exist, and lacks. The true lag may be higher, because a
+    /// replica that hears nothing knows of nothing. It is 0 except with [`Replication::Op`], since a state or an
+    /// interval brings all the updates that it names. The time depends only on the number of members.
+    pub fn lag(&self) -> u64 {
+        match &self.exchange {
+            Exchange::Intervals(_) => 0,
+            Exchange::Operations(operations) => operations.lag(),
+        }
+    }
+
     fn others(&self) -> Vec<NodeId> {
         self.config.members.iter().copied().filter(|member| *member != self.id).collect()
     }

@@ -3,21 +3,49 @@
 //!
 //! Any replica that has an update resends it if it may have been lost. An update is kept until it is causally
 //! stable, that is until every member is known to have it.
-use alloc::{format, vec::Vec};
+//!
+//! One batch for each exchange would limit how fast a member catches up, and a higher load would leave it
+//! behind for ever. So a member with a backlog gets its next batch as soon as it has acknowledged the last one.
+use alloc::{
+    collections::{BTreeMap, btree_map::Entry},
+    format,
+    vec::Vec,
+};
 use core::iter;
 
 use synod_protocol::{Effects, NodeId};
-use synod_vector_clock::{CausalBuffer, CausalMessage, StabilityTracker, VersionVector};
+use synod_vector_clock::{CausalBuffer, CausalMessage, Dot, StabilityTracker, VersionVector};
 
 use super::{Config, CrdtEvent, CrdtMessage, Document, Exchange, Record, Replica, process};
+use crate::Lattice;
 
-/// The maximum number of updates that are resent in one message.
-const MAX_AT_ONCE: usize = 64;
+/// The maximum number of updates that an exchange resends to a member.
+const FIRST_BATCH: usize = 64;
+
+/// Each acknowledged batch doubles the next one up to this size, so that a long round trip does not limit the
+/// rate either.
+const LARGEST_BATCH: usize = 1024;
+
+/// A batch counts as lost if this many exchanges pass without its acknowledgement.
+const EXCHANGES_UNTIL_LOST: u8 = 4;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Operations<T> {
     pub(super) buffer: CausalBuffer<T>,
     members: StabilityTracker,
+    /// For each member with a backlog, the batch whose acknowledgement releases the next one. There is only one,
+    /// so that repeated acknowledgements do not multiply the batches.
+    awaited: BTreeMap<NodeId, Batch>,
+    /// The counters in the clocks of received updates that are ahead of the delivered ones.
+    ahead: VersionVector,
+}
+
+/// A message that had no room for all that its receiver lacks.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Batch {
+    last: Dot,
+    size: usize,
+    exchanges_waited: u8,
 }
 
 impl<T: Document> Operations<T> {
@@ -25,7 +53,22 @@ impl<T: Document> Operations<T> {
         Operations {
             buffer: CausalBuffer::after(delivered.clone(), config.most_kept),
             members: StabilityTracker::new(config.members.iter().copied().map(process)),
+            awaited: BTreeMap::new(),
+            ahead: VersionVector::new(),
         }
+    }
+
+    /// Counts the updates that a received clock or acknowledgement names, and that are not delivered.
+    pub(super) fn lag(&self) -> u64 {
+        let mut existing = self.ahead.clone();
+        for (_, updates) in self.members.members() {
+            existing.join(updates);
+        }
+        let delivered = self.buffer.delivered();
+        existing
+            .iter()
+            .map(|(author, last)| last.saturating_sub(delivered.get(author)))
+            .fold(0, u64::saturating_add)
     }
 }
 
@@ -42,6 +85,7 @@ impl<T: Document> Replica<T> {
         let Exchange::Operations(operations) = &mut self.exchange else { return };
         let mut delivered = Vec::new();
         for update in updates {
+            operations.ahead.join(&update.clock);
             // An update that finds no room in the buffer will be sent again.
             if let Err(why) = operations.buffer.receive(update.clone()) {
                 out.note(CrdtEvent::Refused { from, why: format!("{why}") });
@@ -49,6 +93,7 @@ impl<T: Document> Replica<T> {
             // Delivering after each update keeps in-order updates from filling the bounded buffer.
             delivered.extend(iter::from_fn(|| operations.buffer.deliver()));
         }
+        operations.ahead = operations.buffer.delivered().new_part_of(&operations.ahead);
 
         if !delivered.is_empty() {
             out.note(CrdtEvent::Delivered { from });
@@ -73,21 +118,41 @@ impl<T: Document> Replica<T> {
             self.disk.write(Record::Forgotten(stable), out);
         }
 
-        let Exchange::Operations(operations) = &self.exchange else { return };
+        // The batch of this exchange takes the place of one that seems lost.
+        operations.awaited.retain(|_, batch| {
+            batch.exchanges_waited += 1;
+            batch.exchanges_waited < EXCHANGES_UNTIL_LOST
+        });
         for member in self.others() {
-            let Some(acknowledged) = operations.members.known_of(process(member)) else { continue };
-            let lacking = self.disk.log.iter().filter(|update| !acknowledged.contains(update.dot()));
-            let lacking: Vec<_> = lacking.take(MAX_AT_ONCE).cloned().collect();
-            if !lacking.is_empty() {
-                out.send(member, CrdtMessage::Updates(lacking));
-            }
+            self.send_batch(member, FIRST_BATCH, out);
         }
     }
 
     pub(super) fn on_has(&mut self, from: NodeId, updates: &VersionVector, out: &mut Effects<Self>) {
         let Exchange::Operations(operations) = &mut self.exchange else { return };
         if let Err(why) = operations.members.has(process(from), updates) {
-            out.note(CrdtEvent::Refused { from, why: format!("{why}") });
+            return out.note(CrdtEvent::Refused { from, why: format!("{why}") });
         }
+
+        if let Entry::Occupied(batch) = operations.awaited.entry(from)
+            && updates.contains(batch.get().last)
+        {
+            let size = LARGEST_BATCH.min(batch.remove().size * 2);
+            self.send_batch(from, size, out);
+        }
+    }
+
+    /// Sends a member the oldest updates that it may lack.
+    fn send_batch(&mut self, member: NodeId, size: usize, out: &mut Effects<Self>) {
+        let Exchange::Operations(operations) = &mut self.exchange else { return };
+        let Some(acknowledged) = operations.members.known_of(process(member)) else { return };
+        let mut lacking = self.disk.log.iter().filter(|update| !acknowledged.contains(update.dot()));
+        let updates: Vec<_> = lacking.by_ref().take(size).cloned().collect();
+        let Some(last) = updates.last().map(CausalMessage::dot) else { return };
+
+        if lacking.next().is_some() {
+            operations.awaited.entry(member).or_insert(Batch { last, size, exchanges_waited: 0 });
+        }
+        out.send(member, CrdtMessage::Updates(updates));
     }
 }

@@ -1,6 +1,7 @@
 //! The laws of all types, the results of concurrent updates, and bad input.
 mod at_once;
 mod bad_input;
+mod catching_up;
 mod checker;
 mod dialogues;
 mod discarded_delta_warns;
