@@ -167,8 +167,8 @@ impl Document for Board {
         Ok(delta)
     }
 
-    /// Copies the counter whole, because recorded runs contain the hashes of such messages. It has at most two
-    /// numbers for each replica.
+    /// Copies the counter whole, because recorded runs contain the hashes of such messages. It has at most
+    /// two numbers for each replica.
     fn news_in(&self, other: &Self) -> Self {
         Board { votes: other.votes.clone(), ..self.new_part_of(other) }
     }

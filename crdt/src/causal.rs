@@ -8,8 +8,8 @@ use synod_vector_clock::{ClockError, Dot, ProcessId};
 
 use crate::{CausalContext, CrdtError, DocumentVersion, DotStore, Lattice, version::Runs};
 
-/// The maximum number of one replica's new dots that `new_part_of` enumerates. A state that is further ahead is
-/// treated as entirely new.
+/// The maximum number of one replica's new dots that `new_part_of` enumerates. A state that is further ahead
+/// is treated as entirely new.
 const MAX_LISTED: u64 = 1 << 16;
 
 /// A store with its context: the state that a replica holds, and the form in which it sends updates.
@@ -31,6 +31,12 @@ const MAX_LISTED: u64 = 1 << 16;
 /// assert!(at_anna.read().contains(&"milk"));
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
+///
+/// **A reused ID is not always detected.** [`receive`](Lattice::receive) notices it if the other state has a
+/// later dot of this replica, or different data under one dot. If one of the two updates has been removed or
+/// replaced, there is nothing to compare, and the other one is removed too. Two updates with equal data, such
+/// as two votes, count as one. This holds for every store: sets, flags, registers, counters, sequences and
+/// maps.
 ///
 /// Deserializing fails if the input has [data in a field that the store lacks](crate::deserialize_strictly).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -6,9 +6,9 @@
 ///
 /// A field is an add-wins or remove-wins set, a flag, a map, a
 /// [`MultiValueRegister`](crate::MultiValueRegister), a [`LastWrite`](crate::LastWrite), a
-/// [`DotCounter`](crate::DotCounter), a [`DotSequence`](crate::DotSequence) or another such struct. A tree has
-/// no dots: see [`lattice!`](crate::lattice!).
-/// [`in_field`](crate::Causal::in_field) turns the delta of a field into that of the struct.
+/// [`DotCounter`](crate::DotCounter), a [`DotSequence`](crate::DotSequence) or another such struct. A tree
+/// has no dots: see [`lattice!`](crate::lattice!). [`in_field`](crate::Causal::in_field) turns the delta of a
+/// field into that of the struct.
 ///
 /// ```
 /// use synod_crdt::{AddWinsSet, Causal, EnableWinsFlag, LastWrite, ObservedRemoveMap, ProcessId, dot_store};
@@ -144,9 +144,9 @@ macro_rules! __deltas_by_fields {
             ])
         }
         fn delta_since(&self, version: &$crate::DocumentVersion) -> Self {
-            Self {
-                $($field: $crate::Lattice::delta_since(&self.$field, version.field(::core::stringify!($field)))),+
-            }
+            Self {$(
+                $field: $crate::Lattice::delta_since(&self.$field, version.field(::core::stringify!($field)))
+            ),+}
         }
     };
 }

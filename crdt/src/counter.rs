@@ -7,6 +7,10 @@ use synod_vector_clock::{ClockError, Dot, ProcessId, VersionVector};
 use crate::{CrdtError, DocumentVersion, Lattice};
 
 /// A counter that only grows.
+///
+/// **A reused ID is not always detected.** [`receive`](Lattice::receive) notices it only while the other
+/// state has a higher count of this replica. Once the restored copy has counted as far, the two counts are
+/// joined by their maximum, and increments are lost.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GCounter {
     counts: VersionVector,
@@ -48,6 +52,8 @@ impl Lattice for GCounter {
 }
 
 /// A counter that goes up and down, made of two grow-only counters.
+///
+/// **A reused ID is not always detected,** as in a [`GCounter`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PnCounter {
     up: GCounter,

@@ -1,7 +1,7 @@
 //! The counter that can be the value of a map.
 //!
-//! A running total for each replica would not do: a concurrent increment would bring back the whole total that
-//! a removal has reset. So each increment has a dot of its own.
+//! A running total for each replica would not do: a concurrent increment would bring back the whole total
+//! that a removal has reset. So each increment has a dot of its own.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
@@ -12,9 +12,9 @@ use crate::{Causal, CausalContext, DotFun, DotStore, MapValue, PnCounter};
 /// The form that [`PnCounter`] takes as the value of a map, or as a field of a [struct with
 /// dots](crate::dot_store).
 ///
-/// A removal of its key undoes the increments that the remover has seen. Concurrent ones survive, and are then
-/// the whole value. Each increment stays in the state until it is undone, so this type suits votes, but not
-/// page views.
+/// A removal of its key undoes the increments that the remover has seen. Concurrent ones survive, and are
+/// then the whole value. Each increment stays in the state until it is undone, so this type suits votes, but
+/// not page views.
 ///
 /// ```
 /// use synod_crdt::{Causal, Lattice, ObservedRemoveMap, PnCounter, ProcessId};

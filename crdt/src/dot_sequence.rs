@@ -28,8 +28,8 @@ use crate::{
 /// The form that [`Fugue`] takes as the value of a map, or as a field of a [struct with
 /// dots](crate::dot_store). It too keeps a user's consecutive insertions together.
 ///
-/// A removal of its key deletes the elements that the remover has seen. Concurrent insertions survive, in their
-/// order, and are then the whole sequence. Deleted elements leave no tombstones.
+/// A removal of its key deletes the elements that the remover has seen. Concurrent insertions survive, in
+/// their order, and are then the whole sequence. Deleted elements leave no tombstones.
 ///
 /// ```
 /// use synod_crdt::{Causal, Fugue, Lattice, ObservedRemoveMap, ProcessId};
@@ -39,15 +39,16 @@ use crate::{
 /// at_anna.update(anna, |notes, dot| notes.update(7, |text| text.insert_all(0, "Buy milk".chars(), dot)))?;
 /// let mut at_ben = at_anna.clone();
 ///
-/// let typed = at_anna.update(anna, |notes, dot| notes.update(7, |text| text.insert_all(4, "oat ".chars(), dot)))?;
+/// let oat = "oat ".chars();
+/// let typed = at_anna.update(anna, |notes, dot| notes.update(7, |text| text.insert_all(4, oat, dot)))?;
 /// at_ben.update(ben, |notes, _| notes.remove(&7))?;
 /// at_ben.receive(ben, &typed)?;
 /// assert_eq!(at_ben.read().get(&7).map(|text| text.iter().collect()), Some(String::from("oat ")));
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
 ///
-/// It suits short texts and lists, because each edit and each read sorts the elements. An element also grows by
-/// one step for each insertion within an insertion that encloses it.
+/// It suits short texts and lists, because each edit and each read sorts the elements. An element also grows
+/// by one step for each insertion within an insertion that encloses it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DotSequence<V>(DotFun<(Path, V)>);
 compares_its_values!(DotSequence);
@@ -64,8 +65,8 @@ impl<V: Clone + PartialEq> DotSequence<V> {
         self.insert_all(index, [value], dot)
     }
 
-    /// Returns the delta that inserts the values one after the other, starting at `index`. They take `dot` and
-    /// the dots after it.
+    /// Returns the delta that inserts the values one after the other, starting at `index`. They take `dot`
+    /// and the dots after it.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn insert_all(&self, index: usize, values: impl IntoIterator<Item = V>, dot: Dot) -> Causal<Self> {
         let elements = self.in_order();

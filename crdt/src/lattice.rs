@@ -55,8 +55,9 @@ pub trait Lattice: Clone + Default + Eq {
     /// different updates. The state is then unchanged. One of the two replicas must continue under a new ID,
     /// and repeat the updates that the other lacks.
     ///
-    /// Neither symptom shows in counters, or if one of the two updates has been removed or replaced. Updates
-    /// are then lost, so IDs must be unique: the README explains how to choose them.
+    /// The second symptom does not show in counters, or if one of the two updates has been removed or
+    /// replaced; each type has the details. Updates are then lost, so IDs must be unique: the README explains
+    /// how to choose them.
     ///
     /// A value that [its format has changed](crate#sending-your-own-types), as JSON does with `Some(None)`,
     /// also gives the second symptom.
@@ -99,8 +100,8 @@ pub trait Lattice: Clone + Default + Eq {
     /// # Ok::<(), synod_crdt::CrdtError>(())
     /// ```
     ///
-    /// The default returns the whole state. So do `BTreeSet` and [`TwoPhaseSet`](crate::TwoPhaseSet), which do
-    /// not number their updates.
+    /// The default returns the whole state. So do `BTreeSet` and [`TwoPhaseSet`](crate::TwoPhaseSet), which
+    /// do not number their updates.
     ///
     /// **A reused ID may go unnoticed.** The delta leaves out each update whose ID the peer knows, so
     /// [`receive`](Lattice::receive) cannot compare the two updates of that ID. Draw a new replica ID at each

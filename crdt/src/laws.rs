@@ -31,11 +31,11 @@
 //!
 //! let broken = laws::check::<HighScore>(&[10, 20]).unwrap_err();
 //! assert_eq!(broken.law, Law::Growth);
-//! assert_eq!(broken.steps, ["r1 makes 20", "r1 makes 10"]);
+//! assert_eq!(broken.steps, ["r3 makes 20", "r3 makes 10"]);
 //! ```
 //!
-//! This is a test and not a proof: it tries a few hundred runs of up to 24 steps, which are the same each time.
-//! It does not know what your type should read, so a type that keeps the laws may still be wrong.
+//! This is a test and not a proof: it tries a few hundred runs of up to 24 steps, which are the same each
+//! time. It does not know what your type should read, so a type that keeps the laws may still be wrong.
 use alloc::{format, string::String, vec::Vec};
 use core::fmt::{self, Arguments, Debug, Display};
 
@@ -59,8 +59,8 @@ pub fn check<T: Document>(changes: &[T::Change]) -> Result<(), BrokenLaw> {
 
 /// Works like [`check`], for a lattice that is not a [`Document`].
 ///
-/// `update` makes a change as a replica, and returns its delta. A type without deltas returns its whole state.
-/// `reload` saves a state, and reads it back.
+/// `update` makes a change as a replica, and returns its delta. A type without deltas returns its whole
+/// state. `reload` saves a state, and reads it back.
 ///
 /// ```
 /// use synod_crdt::{PnCounter, laws::check_lattice};

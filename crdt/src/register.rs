@@ -31,6 +31,9 @@ use crate::{
 /// assert_eq!(at_ben.get(), Some(&"Tuesday"));
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
+///
+/// **A reused ID is detected only if two different writes have the same stamp,** and neither has been
+/// replaced. Otherwise the two copies act like two replicas, and the higher stamp wins.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct LastWriterWins<V> {
     written: Option<(LamportStamp, V)>,

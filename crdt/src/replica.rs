@@ -292,6 +292,9 @@ pub struct View {
 }
 
 /// A server with a copy of the document.
+///
+/// **A reused ID is not detected.** A server that starts from an older copy of its disk numbers its updates
+/// again, and the others ignore them as known.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica<T: Document> {
     id: NodeId,
@@ -347,8 +350,8 @@ impl<T: Document> Replica<T> {
     }
 
     /// Returns how many updates this replica knows to exist, and lacks. The true lag may be higher, because a
-    /// replica that hears nothing knows of nothing. It is 0 except with [`Replication::Op`], since a state or an
-    /// interval brings all the updates that it names. The time depends only on the number of members.
+    /// replica that hears nothing knows of nothing. It is 0 except with [`Replication::Op`], since a state or
+    /// an interval brings all the updates that it names. The time depends only on the number of members.
     pub fn lag(&self) -> u64 {
         match &self.exchange {
             Exchange::Intervals(_) => 0,

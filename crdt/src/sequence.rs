@@ -127,6 +127,10 @@ impl Rule for FugueRule {
 /// assert_eq!(at_anna, at_ben);
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
+///
+/// **A reused ID is not always detected.** [`receive`](Lattice::receive) notices it if the other state has a
+/// later element of this replica, or another value or place under one ID. If two elements have the same ID
+/// and place and one has been deleted, there is no value to compare, and the other one is deleted too.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(
     from = "Vec<(ElementId, Element<V>)>",

@@ -49,6 +49,10 @@ pub struct Move<N, L> {
 /// children walks up to the root. If that move is late, the walk is repeated for each later move of the
 /// node's ancestors.
 ///
+/// No move is ever forgotten, so [`receive`](Lattice::receive) detects a reused ID whenever it gets a move
+/// that differs from the local one of that stamp. [`delta_since`](Lattice::delta_since) does not send such a
+/// move.
+///
 /// ```
 /// use synod_crdt::{Lattice, MovableTree, ProcessId};
 ///

@@ -16,20 +16,21 @@ const CAUSAL_CONSISTENCY: &str = "Causal Consistency";
 const COMPARISON_INTERVAL_DIVISOR: u64 = 512;
 
 /// Checking the laws copies the document many times. So only this many updates of a run are checked against
-/// the laws of an update, and fewer against all laws. After that, one is checked whenever their number doubles.
+/// the laws of an update, and fewer against all laws. After that, one is checked whenever their number
+/// doubles.
 const UPDATES_CHECKED: usize = 64;
 const UPDATES_FULLY_CHECKED: usize = 8;
 
-/// Checks each replica against the updates that it has. Unlike [`Watch`], which it includes, it needs no second
-/// replica that has the same updates at the same moment.
+/// Checks each replica against the updates that it has. Unlike [`Watch`], which it includes, it needs no
+/// second replica that has the same updates at the same moment.
 ///
 /// | property | says |
 /// |---|---|
 /// | Strong Convergence | a document is the join of the deltas of its updates, so equal updates give equal documents at any two times |
 /// | Causal Consistency | no replica has an update without those that its author had seen |
 ///
-/// A wrong join would spoil the expected document too. So the early updates of a run, and a few later ones, are
-/// also checked against each [`Law`](crate::laws::Law). A broken law violates Strong Convergence.
+/// A wrong join would spoil the expected document too. So the early updates of a run, and a few later ones,
+/// are also checked against each [`Law`](crate::laws::Law). A broken law violates Strong Convergence.
 #[derive(Clone, Debug, Default)]
 pub struct History<T> {
     /// The delta of each update, with the updates that its author had before it.
@@ -107,8 +108,8 @@ impl<T: Document> History<T> {
         let updated = subject.check_update(&expected.document, process(id), change)?;
         let Some((after, delta)) = updated.filter(|_| is_due(UPDATES_FULLY_CHECKED)) else { return Ok(()) };
 
-        // The laws of the join need two more states. The other replicas take turns, and the empty document stands
-        // in for missing ones.
+        // The laws of the join need two more states. The other replicas take turns, and the empty document
+        // stands in for missing ones.
         let empty = T::default();
         let others = nodes.iter().filter(|(other, _)| *other != id);
         let mut others =

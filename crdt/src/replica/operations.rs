@@ -5,7 +5,8 @@
 //! stable, that is until every member is known to have it.
 //!
 //! One batch for each exchange would limit how fast a member catches up, and a higher load would leave it
-//! behind for ever. So a member with a backlog gets its next batch as soon as it has acknowledged the last one.
+//! behind for ever. So a member with a backlog gets its next batch as soon as it has acknowledged the last
+//! one.
 use alloc::{
     collections::{BTreeMap, btree_map::Entry},
     format,
@@ -33,8 +34,8 @@ const EXCHANGES_UNTIL_LOST: u8 = 4;
 pub(super) struct Operations<T> {
     pub(super) buffer: CausalBuffer<T>,
     members: StabilityTracker,
-    /// For each member with a backlog, the batch whose acknowledgement releases the next one. There is only one,
-    /// so that repeated acknowledgements do not multiply the batches.
+    /// For each member with a backlog, the batch whose acknowledgement releases the next one. There is only
+    /// one, so that repeated acknowledgements do not multiply the batches.
     awaited: BTreeMap<NodeId, Batch>,
     /// The counters in the clocks of received updates that are ahead of the delivered ones.
     ahead: VersionVector,

@@ -1,4 +1,4 @@
-//! With operation-based replication, a member works off a backlog faster than the exchanges alone would allow.
+//! In operation mode, a member works off a backlog faster than the exchanges alone would allow.
 use synod_crdt::{
     NodeId,
     board::{Board, Change},

@@ -1,4 +1,5 @@
-//! A hand-written CRDT in which one bug at a time can be planted. The tests of the lab's harnesses use it too.
+//! A hand-written CRDT in which one bug at a time can be planted. The tests of the lab's harnesses use it
+//! too.
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Mutex, PoisonError, RwLock},

@@ -131,8 +131,8 @@ proptest! {
         check::<Causal<Tasks>>(steps)?;
     }
 
-    /// Three authors share a text. Each then types a run at one place, in any direction, while a fourth replica
-    /// clears the text.
+    /// Three authors share a text. Each then types a run at one place, in any direction, while a fourth
+    /// replica clears the text.
     #[test]
     fn runs_stay_together_and_in_order(
         shared in prop::collection::vec((1..4u64, any::<usize>(), prop::bool::weighted(0.2)), 0..12),
@@ -155,7 +155,8 @@ proptest! {
         for (author, offsets) in (1..).zip(&runs) {
             let mut own = base.clone();
             for (len, offset) in offsets.iter().enumerate() {
-                insert(&mut own, ProcessId(author), place + offset % (len + 1), 100 * author as u32 + len as u32);
+                let letter = 100 * author as u32 + len as u32;
+                insert(&mut own, ProcessId(author), place + offset % (len + 1), letter);
             }
             typed.push(letters(&own)[place..][..offsets.len()].to_vec());
             all.join(&own);

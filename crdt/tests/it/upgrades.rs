@@ -3,12 +3,12 @@ use insta::assert_snapshot;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use synod_crdt::{
-    AddWinsSet, Causal, CausalMessage, DotStore, EnableWinsFlag, GCounter, LastWrite, MultiValueRegister,
-    ObservedRemoveMap, VersionVector, dot_store,
+    AddWinsSet, Causal, CausalMessage, DotStore, EnableWinsFlag, GCounter, LastWrite, Lattice,
+    MultiValueRegister, ObservedRemoveMap, ProcessId, VersionVector, dot_store,
     replica::{CrdtMessage, Known},
 };
 
-use crate::ANNA;
+use crate::{ANNA, BEN};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct OldTask {
@@ -58,6 +58,43 @@ fn both_programs_read_each_other_while_the_new_field_is_empty() {
     let [untagged, _] = untagged_and_tagged();
     let old: Tasks<OldTask> = read_as(&untagged).expect("nothing is lost");
     assert_eq!(read_as(&old), Ok(untagged));
+}
+
+/// Fetches what a replica lacks from a peer, whose program may differ.
+fn pull<T>(own: ProcessId, state: &mut T, peer: &(impl Lattice + Serialize)) -> Result<(), String>
+where
+    T: Lattice + DeserializeOwned,
+{
+    let answer = read_as(&peer.delta_since(&read_as(&state.document_version())?))?;
+    state.receive(own, &answer).map_err(|error| error.to_string())
+}
+
+#[test]
+fn no_edit_is_lost_while_one_replica_is_upgraded_and_another_restored() -> Result<(), String> {
+    let add_task = |tasks: &mut Tasks<OldTask>, own, key| {
+        let name = |task: &OldTask, dot| {
+            task.title.write("new".into(), dot).in_field(|task: &mut OldTask| &mut task.title)
+        };
+        tasks.update(own, |tasks, dot| tasks.update(key, |task| name(task, dot))).expect("an update");
+    };
+    let [backup, mut at_anna] = untagged_and_tagged();
+    let (carl, restored_carl) = (ProcessId(3), ProcessId(4));
+    let [mut at_ben, mut at_carl]: [Tasks<OldTask>; 2] = [read_as(&backup)?, read_as(&backup)?];
+
+    add_task(&mut at_carl, carl, 8);
+    pull(BEN, &mut at_ben, &at_carl)?;
+    at_carl = read_as(&backup)?;
+    add_task(&mut at_carl, restored_carl, 9);
+    pull(restored_carl, &mut at_carl, &at_ben)?;
+    pull(ANNA, &mut at_anna, &at_carl)?;
+
+    pull(BEN, &mut at_ben, &at_anna).expect_err("Ben's program has no tags");
+    let mut at_ben: Tasks<NewTask> = read_as(&at_ben)?;
+    pull(BEN, &mut at_ben, &at_anna)?;
+
+    assert_eq!(at_ben, at_anna);
+    assert!(at_ben.read().iter().map(|(key, task)| (*key, task.tags.len())).eq([(7, 1), (8, 0), (9, 0)]));
+    Ok(())
 }
 
 #[test]

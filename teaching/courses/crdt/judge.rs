@@ -157,8 +157,8 @@ impl<T: Debug> Debug for State<T> {
     }
 }
 
-/// Checks the laws under these changes. The lab has no deltas and saves nothing, so a copy of the state stands
-/// in for both.
+/// Checks the laws under these changes. The lab has no deltas and saves nothing, so a copy of the state
+/// stands in for both.
 fn keeps_the_laws<T: Replicated>(changes: &[T::Change]) -> Done {
     let update = |state: &mut State<T>, ProcessId(replica), change: &Worded<T>| {
         state.0.change(replica as Replica, change.0);
