@@ -357,7 +357,7 @@ fn a_long_backlog_arrives_causes_first() {
         servers.deliver();
     }
     servers.heal();
-    // One message cannot carry all 200 updates, so the backlog takes several exchanges.
+    // One message cannot carry all 200 updates, so the backlog takes several batches.
     for _ in 0..4 {
         servers.fire(1, Timer::Exchange);
         servers.deliver();
