@@ -1,7 +1,7 @@
 //! All changes to a text, in the order in which this replica applied them.
 //!
 //! Consecutive characters that one replica inserted or deleted are stored as one run.
-use crate::{Side, span::Id};
+use crate::{Side, inserted::Inserted, span::Id};
 
 /// Successive changes by one replica, in one run.
 #[derive(Clone, Debug)]
@@ -11,7 +11,7 @@ pub(crate) struct Entry {
     pub(crate) after: u32,
     pub(crate) len: u32,
     pub(crate) run: Run,
-    /// Where in [`History::inserted`] its text begins, in bytes.
+    /// Where in [`History::inserted`] its text begins, in characters.
     pub(crate) text: usize,
     /// The index of the first character, if the replica knew exactly the history before this entry. Then all
     /// else follows from it.
@@ -92,7 +92,7 @@ impl Entry {
 pub(crate) struct History {
     pub(crate) entries: Vec<Entry>,
     /// All that was ever inserted, in the order of the entries.
-    pub(crate) inserted: String,
+    pub(crate) inserted: Inserted,
     /// The entries of each replica.
     by_agent: Vec<Vec<u32>>,
     /// How many characters each replica has changed.
@@ -170,15 +170,8 @@ impl History {
     /// Returns a part of the text that an entry inserted: `count` characters after the first `skip`.
     pub(crate) fn text(&self, entry: &Entry, skip: u32, count: u32) -> &str {
         match entry.run {
-            Run::Insert { .. } => take_chars(&self.inserted[entry.text..], skip, count),
+            Run::Insert { .. } => self.inserted.get(entry.text + skip as usize, count),
             Run::Delete { .. } => "",
         }
     }
-}
-
-pub(crate) fn take_chars(text: &str, skip: u32, count: u32) -> &str {
-    let at =
-        |text: &str, char: u32| text.char_indices().nth(char as usize).map_or(text.len(), |(byte, _)| byte);
-    let text = &text[at(text, skip)..];
-    &text[..at(text, count)]
 }

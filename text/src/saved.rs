@@ -20,7 +20,8 @@ use synod_vector_clock::ProcessId;
 use crate::{
     Change, DecodeError, Operation, Text,
     encoding::{Input, open, seal, write_number, write_operation, write_signed},
-    history::{Entry, Run, take_chars},
+    history::{Entry, Run},
+    inserted::split_chars,
 };
 
 const TEXT: u8 = b'T';
@@ -41,7 +42,7 @@ impl Text {
             write_number(&mut out, column.len() as u64);
             out.extend(column);
         }
-        out.extend(self.history.inserted.as_bytes());
+        out.extend(self.history.inserted.as_str().as_bytes());
         let mut deflated = Vec::new();
         write_number(&mut deflated, out.len() as u64);
         let mut deflate = DeflateEncoder::new(deflated, Compression::default());
@@ -239,8 +240,8 @@ impl<'a> HistoryReader<'a> {
     }
 
     fn take_text(&mut self, len: u32) -> Result<&'a str, DecodeError> {
-        let text = take_chars(self.rest, 0, len);
-        self.rest = &self.rest[text.len()..];
+        let (text, rest) = split_chars(self.rest, len);
+        self.rest = rest;
         match text.chars().count() == len as usize {
             true => Ok(text),
             false => Err(DecodeError::Malformed("text is missing")),

@@ -6,7 +6,8 @@ use synod_vector_clock::{Dot, ProcessId, VersionVector};
 use crate::{
     Change, Edit, Operation, Place, TextError,
     content::Content,
-    history::{Entry, History, Run, take_chars},
+    history::{Entry, History, Run},
+    inserted::split_chars,
     order::{Order, Placed, ROOT},
     span::Id,
     spans::Position,
@@ -95,7 +96,7 @@ impl Text {
             // The next letters of a run: it only gets longer.
             self.typing = Some((agent, index + count, self.order.extend(gap, len)));
             self.history.extend(len);
-            self.history.inserted.push_str(text);
+            self.history.inserted.push(text);
             self.content.insert(index, text, count);
             return Ok(());
         }
@@ -127,7 +128,7 @@ impl Text {
         };
         let end = self.order.insert(placed, first, len);
         self.typing = Some((agent, index + len as usize, end));
-        self.history.inserted.push_str(text);
+        self.history.inserted.push(text);
         self.history.push(entry);
         self.content.insert(index, text, len as usize);
     }
@@ -334,7 +335,7 @@ impl Text {
         }
         self.typing = None;
         let run = run.cut(len, skip, len - skip);
-        let text = take_chars(text, skip, len - skip);
+        let (_, text) = split_chars(text, skip);
         let len = len - skip;
         let entry =
             Entry { agent, after: known, len, run, text: self.history.inserted.len(), index: None, seen };
@@ -368,16 +369,17 @@ impl Text {
 
     /// Returns whether the part of a run that had come before is the same as what the history has under its
     /// names.
-    fn matches_history(&self, agent: u32, after: u32, len: u32, run: Run, text: &str) -> bool {
+    fn matches_history(&self, agent: u32, after: u32, len: u32, run: Run, mut text: &str) -> bool {
         let entries = self.history.entries_beyond(agent, after);
         let entries = entries.iter().map(|entry| &self.history.entries[*entry as usize]);
         entries.take_while(|entry| entry.after < after + len).all(|entry| {
             let start = after.max(entry.after);
             let end = (after + len).min(entry.end());
             let count = end - start;
+            let theirs;
+            (theirs, text) = split_chars(text, count);
             run.cut(len, start - after, count) == entry.run.cut(entry.len, start - entry.after, count)
-                && take_chars(text, start - after, count)
-                    == self.history.text(entry, start - entry.after, count)
+                && theirs == self.history.text(entry, start - entry.after, count)
         })
     }
 
@@ -421,7 +423,7 @@ impl Text {
         if let Some(edits) = edits {
             edits.push(Edit::Insert { index: index as usize, text: text.to_owned() });
         }
-        self.history.inserted.push_str(text);
+        self.history.inserted.push(text);
         self.history.push(entry);
         Ok(())
     }

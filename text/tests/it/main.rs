@@ -1,6 +1,7 @@
 //! Tests the text against a naive Fugue, saving and loading, and bad input.
 mod bad_input;
 mod editor;
+mod long_runs;
 mod many_authors;
 mod model;
 mod mutants;
