@@ -10,58 +10,52 @@ use synod_vector_clock::{Dot, ProcessId};
 
 use crate::{Change, DecodeError, ElementId, Operation, Place, Side};
 
-const FORMAT: u8 = 1;
 const OPERATIONS: u8 = b'O';
 
 /// Encodes operations for a message.
 pub fn encode(operations: &[Operation]) -> Vec<u8> {
     let mut out = Vec::new();
+    write_operations(&mut out, operations);
+    seal(OPERATIONS, 1, &out)
+}
+
+pub(crate) fn write_operations(out: &mut Vec<u8>, operations: &[Operation]) {
     for operation in operations {
-        write_number(&mut out, operation.replica.0);
-        write_number(&mut out, operation.after);
-        write_operation(&mut out, operation, 0);
+        write_number(out, operation.replica.0);
+        write_number(out, operation.after);
+        write_operation(out, operation, 0);
         if let Change::Insert { text, .. } = &operation.change {
-            write_number(&mut out, text.len() as u64);
+            write_number(out, text.len() as u64);
             out.extend(text.as_bytes());
         }
     }
-    seal(OPERATIONS, &out)
 }
 
 /// # Errors
 /// Fails if [`encode`] did not write the bytes. [`Text::apply`](crate::Text::apply) validates the operations
 /// themselves.
 pub fn decode(bytes: &[u8]) -> Result<Vec<Operation>, DecodeError> {
-    let mut input = Input(open(OPERATIONS, bytes)?);
-    let mut operations = Vec::new();
-    while !input.0.is_empty() {
-        let replica = ProcessId(input.number()?);
-        let after = input.number()?;
-        let mut operation = input.operation(replica, after, 0)?;
-        if let Change::Insert { text, .. } = &mut operation.change {
-            let len = input.number()?;
-            *text = input.text(len)?.to_owned();
-        }
-        operations.push(operation);
-    }
-    Ok(operations)
+    let (_, input) = open(OPERATIONS, 1, bytes)?;
+    input.operations()
 }
 
 /// Puts the kind, the format and a checksum in front.
-pub(crate) fn seal(kind: u8, content: &[u8]) -> Vec<u8> {
-    let mut bytes = vec![kind, FORMAT];
+pub(crate) fn seal(kind: u8, format: u8, content: &[u8]) -> Vec<u8> {
+    let mut bytes = vec![kind, format];
     bytes.extend(checksum(content).to_le_bytes());
     bytes.extend(content);
     bytes
 }
 
-/// Returns the content of sealed bytes.
-pub(crate) fn open(kind: u8, bytes: &[u8]) -> Result<&[u8], DecodeError> {
+/// Returns the format and the content of sealed bytes. `newest` is the last format that the caller reads.
+pub(crate) fn open(kind: u8, newest: u8, bytes: &[u8]) -> Result<(u8, Input<'_>), DecodeError> {
     match bytes {
         [found, ..] if *found != kind => Err(DecodeError::OtherKind),
-        [_, format, ..] if *format > FORMAT => Err(DecodeError::Newer(*format)),
-        [_, FORMAT, a, b, c, d, content @ ..] if checksum(content).to_le_bytes() == [*a, *b, *c, *d] => {
-            Ok(content)
+        [_, format, ..] if *format > newest => Err(DecodeError::Newer(*format)),
+        [_, format @ 1..=u8::MAX, a, b, c, d, content @ ..]
+            if checksum(content).to_le_bytes() == [*a, *b, *c, *d] =>
+        {
+            Ok((*format, Input(content)))
         }
         _ => Err(DecodeError::Damaged),
     }
@@ -167,6 +161,22 @@ impl<'a> Input<'a> {
 
     pub(crate) fn text(&mut self, len: u64) -> Result<&'a str, DecodeError> {
         str::from_utf8(self.bytes(len)?).map_err(|_| DecodeError::Malformed("the text is not UTF-8"))
+    }
+
+    /// Reads what [`write_operations`] wrote, up to the end of the input.
+    pub(crate) fn operations(mut self) -> Result<Vec<Operation>, DecodeError> {
+        let mut operations = Vec::new();
+        while !self.0.is_empty() {
+            let replica = ProcessId(self.number()?);
+            let after = self.number()?;
+            let mut operation = self.operation(replica, after, 0)?;
+            if let Change::Insert { text, .. } = &mut operation.change {
+                let len = self.number()?;
+                *text = self.text(len)?.to_owned();
+            }
+            operations.push(operation);
+        }
+        Ok(operations)
     }
 
     /// Reads what [`write_operation`] wrote. The caller adds the text of an insertion.

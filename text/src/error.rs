@@ -31,7 +31,7 @@ pub enum TextError {
     #[error("the operation's author had seen change {0}, which has not arrived yet")]
     NotSeenYet(Dot),
     /// Two replicas share a number, or one lost its latest changes and continued. When in doubt, take a new
-    /// number.
+    /// number. [`Text::recover_from`](crate::Text::recover_from) saves the edits of both.
     #[error(
         "{0} is used by two replicas: a different operation has the same id; give each replica its own number"
     )]
@@ -50,9 +50,9 @@ pub enum TextError {
 /// An error in decoding a text or operations.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// The bytes are not of the expected kind: a saved text, or a list of operations.
+    /// The bytes are not of the expected kind: a saved text, a list of operations, a summary, or news.
     #[error(
-        "the bytes are of another kind: `load` reads what `save` wrote, and `decode` what `encode` wrote"
+        "the bytes are of another kind: `load` reads what `save` wrote, `decode` what `encode` wrote, and a type's `from_bytes` what its `to_bytes` wrote"
     )]
     OtherKind,
     /// The bytes have this format, which only a later release reads.

@@ -60,7 +60,7 @@ impl Text {
             && at.is_some_and(|at| at.offset + 1 < self.order.spans.span(at).len)
     }
 
-    fn find_name(&self, name: ElementId) -> Option<Id> {
+    pub(crate) fn find_name(&self, name: ElementId) -> Option<Id> {
         let agent = self.order.agents.find(name.process)?;
         Some(Id { agent, time: u32::try_from(name.time).ok()? })
     }

@@ -4,6 +4,9 @@
 //! 'T'  format  CRC-32  length  deflated: replicas, three columns, all text that was ever inserted
 //! ```
 //!
+//! Format 2 is for a text with forgotten characters. Its deflated part begins with the hashes of their
+//! authors' changes, which cannot be computed from the rest.
+//!
 //! An edit whose author knew all of the history before it is written by index, such as "three characters at
 //! 17". Loading the text carries it out again. All other edits are written with the names of the characters.
 //!
@@ -22,18 +25,52 @@ use crate::{
     encoding::{Input, open, seal, write_number, write_operation, write_signed},
     history::{Entry, Run},
     inserted::split_chars,
+    sync::{read_hashes, write_hashes},
 };
 
 const TEXT: u8 = b'T';
+const WITHOUT_HASHES: u8 = 1;
+const WITH_HASHES: u8 = 2;
 
 impl Text {
-    /// Serializes the text with its whole history.
+    /// Serializes the text with its whole history. That includes all deleted text, except what this copy has
+    /// [forgotten](Text::save_without_deleted).
     pub fn save(&self) -> Vec<u8> {
+        self.save_with(self.history.inserted.as_str(), &[])
+    }
+
+    /// Serializes the text without the content of its deleted characters. A copy that [loads](Text::load) the
+    /// file has *forgotten* them. It keeps their ids and places, and so still merges with every other copy.
+    ///
+    /// * A peer that never had those characters gets U+FFFF for each, and their deletion from the same
+    ///   [`since`](Text::since) or [`news_for`](Text::news_for).
+    /// * Synod 0.1.2 and earlier refuse the file with [`DecodeError::Newer`].
+    /// * This is no secure erasure. The file has the lengths of deleted text, and a 64-bit hash of each
+    ///   author's changes, against which someone can test guesses of a short secret.
+    pub fn save_without_deleted(&self) -> Vec<u8> {
+        let (inserted, authors) = self.inserted_without_deleted();
+        self.save_with(&inserted, &authors)
+    }
+
+    /// Saves the history with this inserted text, in which the sorted authors `forgetting` have new
+    /// placeholders.
+    fn save_with(&self, inserted: &str, forgetting: &[u32]) -> Vec<u8> {
+        let mut hashes = Vec::new();
+        for (_, agent) in self.order.agents.iter() {
+            if self.hashes.known_from(agent) != Some(0) || forgetting.binary_search(&agent).is_ok() {
+                hashes.extend(self.prefix_hash(agent, self.history.known(agent)));
+            }
+        }
+        let format = if hashes.is_empty() { WITHOUT_HASHES } else { WITH_HASHES };
+
         let mut writer = HistoryWriter::default();
         for entry in &self.history.entries {
             writer.write(self, entry);
         }
         let mut out = Vec::new();
+        if format == WITH_HASHES {
+            write_hashes(&mut out, &hashes);
+        }
         write_number(&mut out, writer.agents.len() as u64);
         for agent in &writer.agents {
             write_number(&mut out, self.order.agents.process(*agent).0);
@@ -42,21 +79,23 @@ impl Text {
             write_number(&mut out, column.len() as u64);
             out.extend(column);
         }
-        out.extend(self.history.inserted.as_str().as_bytes());
+        out.extend(inserted.as_bytes());
+
         let mut deflated = Vec::new();
         write_number(&mut deflated, out.len() as u64);
         let mut deflate = DeflateEncoder::new(deflated, Compression::default());
         let deflated = deflate.write_all(&out).and_then(|()| deflate.finish());
-        seal(TEXT, &deflated.expect("a vector takes all bytes"))
+        seal(TEXT, format, &deflated.expect("a vector takes all bytes"))
     }
 
     /// Loads a saved text. `replica` is a new number, or that of the copy which saved the text, if it did
     /// nothing since.
     ///
     /// # Errors
-    /// Fails if [`save`](Text::save) did not write the bytes.
+    /// Fails if neither [`save`](Text::save) nor [`save_without_deleted`](Text::save_without_deleted) wrote
+    /// the bytes.
     pub fn load(replica: ProcessId, bytes: &[u8]) -> Result<Text, DecodeError> {
-        let mut input = Input(open(TEXT, bytes)?);
+        let (format, mut input) = open(TEXT, WITH_HASHES, bytes)?;
         let len = input.number()?;
         // Deflate makes bytes a thousand times smaller at most, so this bounds the memory that few bytes can
         // ask for.
@@ -68,7 +107,9 @@ impl Text {
         if read.is_err() || content.len() as u64 != len {
             return Err(DecodeError::Malformed("its compressed data is invalid"));
         }
+
         let mut input = Input(&content);
+        let hashes = if format == WITH_HASHES { read_hashes(&mut input)? } else { Vec::new() };
         let mut processes = Vec::new();
         for _ in 0..input.number()? {
             processes.push(ProcessId(input.number()?));
@@ -83,6 +124,9 @@ impl Text {
         let rest = input.text(input.0.len() as u64)?;
         let mut text = Text::new(replica);
         HistoryReader { processes, runs, indexes, named, rest, agent: 0, expected: 0 }.read(&mut text)?;
+        for hash in hashes {
+            text.learn(hash);
+        }
         Ok(text)
     }
 }

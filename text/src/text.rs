@@ -4,8 +4,10 @@ use std::{fmt, ops::Range};
 use synod_vector_clock::{Dot, ProcessId, VersionVector};
 
 use crate::{
-    Change, Edit, Operation, Place, TextError,
+    Change, Edit, Operation, Place, Side, TextError,
     content::Content,
+    forget::may_be_equal,
+    hashes::Hashes,
     history::{Entry, History, Run},
     inserted::split_chars,
     order::{Order, Placed, ROOT},
@@ -25,6 +27,7 @@ pub struct Text {
     pub(crate) order: Order,
     /// The changes, as runs.
     pub(crate) history: History,
+    pub(crate) hashes: Hashes,
     /// The visible text.
     content: Content,
     /// The author, the end index and the end position of the last change, if that was an insertion by index.
@@ -38,7 +41,15 @@ impl Text {
     pub fn new(replica: ProcessId) -> Text {
         let mut order = Order::default();
         let agent = order.agents.find_or_add(replica);
-        Text { replica, agent, order, history: History::default(), content: Content::default(), typing: None }
+        Text {
+            replica,
+            agent,
+            order,
+            history: History::default(),
+            hashes: Hashes::default(),
+            content: Content::default(),
+            typing: None,
+        }
     }
 
     /// Returns the author of this copy's edits. No other copy may edit under that number.
@@ -94,6 +105,13 @@ impl Text {
             && (by, end) == (agent, index)
         {
             // The next letters of a run: it only gets longer.
+            let first = Id { agent, time: self.order.latest + 1 };
+            self.hash_next(
+                agent,
+                Run::Insert { first, parent: first.previous(), side: Side::Right },
+                len,
+                text,
+            );
             self.typing = Some((agent, index + count, self.order.extend(gap, len)));
             self.history.extend(len);
             self.history.inserted.push(text);
@@ -128,8 +146,7 @@ impl Text {
         };
         let end = self.order.insert(placed, first, len);
         self.typing = Some((agent, index + len as usize, end));
-        self.history.inserted.push(text);
-        self.history.push(entry);
+        self.record(entry, text);
         self.content.insert(index, text, len as usize);
     }
 
@@ -152,13 +169,35 @@ impl Text {
                 seen: self.history.seen_by_next(agent),
             };
             self.order.spans.delete(at, len);
-            self.history.push(entry);
+            self.record(entry, "");
             left -= len;
         }
         if !range.is_empty() {
             self.content.delete(range);
         }
         Ok(())
+    }
+
+    /// Returns the id that this replica's next character will get.
+    pub(crate) fn next_id(&self) -> Id {
+        Id { agent: self.agent, time: self.order.latest + 1 }
+    }
+
+    /// Inserts or deletes one character as this replica, at a place that is given by id.
+    pub(crate) fn change_by_id(&mut self, run: Run, text: &str) -> Result<(), TextError> {
+        let agent = self.agent;
+        let after = self.history.known(agent);
+        let len = self.check_room(after, 1)?;
+        let seen = self.history.seen_by_next(agent);
+        let entry = Entry { agent, after, len, run, text: self.history.inserted.len(), index: None, seen };
+        self.carry_out(entry, text, self.replica, None)
+    }
+
+    /// Adds a change to the history, and to the hash of its author.
+    fn record(&mut self, entry: Entry, text: &str) {
+        self.hash_next(entry.agent, entry.run, entry.len, text);
+        self.history.inserted.push(text);
+        self.history.push(entry);
     }
 
     fn check_end(&self, index: usize) -> Result<(), TextError> {
@@ -185,6 +224,9 @@ impl Text {
     }
 
     /// Returns the operations that a replica with this version does not have, causes first.
+    ///
+    /// A version only counts changes, so this cannot notice that a copy was restored from a backup and has
+    /// reused its id. [`news_for`](Text::news_for) does.
     pub fn since(&self, version: &VersionVector) -> Vec<Operation> {
         let mut news = Vec::new();
         // Both lists have the replicas in the same order.
@@ -228,7 +270,7 @@ impl Text {
     }
 
     /// Returns the operations of these entries, each without what the receiver knows already.
-    fn operations(&self, entries: impl IntoIterator<Item = (u32, u32)>) -> Vec<Operation> {
+    pub(crate) fn operations(&self, entries: impl IntoIterator<Item = (u32, u32)>) -> Vec<Operation> {
         let operation = |(entry, known)| self.operation(&self.history.entries[entry as usize], known);
         entries.into_iter().map(operation).collect()
     }
@@ -236,7 +278,11 @@ impl Text {
     /// Returns the operation of an entry, without the part that the receiver knows already.
     pub(crate) fn operation(&self, entry: &Entry, known: u32) -> Operation {
         let skip = known.saturating_sub(entry.after);
-        let len = entry.len - skip;
+        self.operation_part(entry, skip, entry.len - skip)
+    }
+
+    /// Returns the operation for `len` characters of an entry, after its first `skip`.
+    pub(crate) fn operation_part(&self, entry: &Entry, skip: u32, len: u32) -> Operation {
         let name = |id| self.element_id(id);
         let change = match entry.run.cut(entry.len, skip, len) {
             Run::Insert { first, parent, side } => Change::Insert {
@@ -290,12 +336,32 @@ impl Text {
         operation: &Operation,
         edits: Option<&mut Vec<Edit>>,
     ) -> Result<(), TextError> {
-        let agent = self.order.agents.find(operation.replica);
-        let known = agent.map_or(0, |agent| self.history.known(agent));
-        if agent == Some(self.agent) && operation.after.saturating_add(operation.count()) > known.into() {
+        if self.is_own_but_unknown(operation) {
             return Err(TextError::ReplicaUsedTwice(self.replica));
         }
         self.execute(operation, edits)
+    }
+
+    /// Returns whether an operation has changes under this replica's id that it has not made.
+    fn is_own_but_unknown(&self, operation: &Operation) -> bool {
+        operation.replica == self.replica && operation.after.saturating_add(operation.count()) > self.made()
+    }
+
+    /// Returns whether an operation shows that its author's id was used twice.
+    pub(crate) fn contradicts(&self, operation: &Operation) -> bool {
+        if self.is_own_but_unknown(operation) {
+            return true;
+        }
+        let Some(agent) = self.order.agents.find(operation.replica) else { return false };
+        if operation.after >= self.history.known(agent).into() {
+            return false;
+        }
+        let after = operation.after as u32;
+        match self.read(operation, agent, after) {
+            Ok((run, len, text)) => !self.matches_history(agent, after, len, run, text),
+            // The change that this copy has under the same id refers to a known character.
+            Err(error) => matches!(error, TextError::NoSuchElement(_)),
+        }
     }
 
     /// Validates an operation, and applies the part of it that is new here. `edits`, if given, receives the
@@ -318,12 +384,7 @@ impl Text {
         let seen = if after == known { self.read_seen(operation)? } else { Box::default() };
         // The replica is added when nothing can go wrong any more.
         let agent = agent.unwrap_or(self.order.agents.len());
-        let (run, text) = self.read(operation, agent)?;
-        let count = usize::try_from(operation.count()).map_err(|_| TextError::Full)?;
-        let len = self.check_room(after, count)?;
-        if len == 0 || run.first().time.checked_add(len).is_none() {
-            return Err(TextError::Malformed("it has no characters, or impossible ones"));
-        }
+        let (run, len, text) = self.read(operation, agent, after)?;
         if !self.matches_history(agent, after, len, run, text) {
             return Err(TextError::ReplicaUsedTwice(replica));
         }
@@ -333,20 +394,47 @@ impl Text {
         if skip >= len {
             return Ok(());
         }
-        self.typing = None;
         let run = run.cut(len, skip, len - skip);
         let (_, text) = split_chars(text, skip);
         let len = len - skip;
         let entry =
             Entry { agent, after: known, len, run, text: self.history.inserted.len(), index: None, seen };
-        match run {
+        self.carry_out(entry, text, replica, edits)
+    }
+
+    /// Makes a change that is given by ids, and is new here.
+    fn carry_out(
+        &mut self,
+        entry: Entry,
+        text: &str,
+        replica: ProcessId,
+        edits: Option<&mut Vec<Edit>>,
+    ) -> Result<(), TextError> {
+        self.typing = None;
+        match entry.run {
             Run::Insert { .. } => self.insert_named(entry, text, replica, edits),
             Run::Delete { .. } => self.delete_named(entry, replica, edits),
         }
     }
 
+    /// Returns an operation's run, length and text, if they are possible after this many changes.
+    fn read<'a>(
+        &self,
+        operation: &'a Operation,
+        agent: u32,
+        after: u32,
+    ) -> Result<(Run, u32, &'a str), TextError> {
+        let (run, text) = self.translate(operation, agent)?;
+        let count = usize::try_from(operation.count()).map_err(|_| TextError::Full)?;
+        let len = self.check_room(after, count)?;
+        if len == 0 || run.first().time.checked_add(len).is_none() {
+            return Err(TextError::Malformed("it has no characters, or impossible ones"));
+        }
+        Ok((run, len, text))
+    }
+
     /// Translates an operation into this copy's numbers for replicas.
-    fn read<'a>(&self, operation: &'a Operation, agent: u32) -> Result<(Run, &'a str), TextError> {
+    fn translate<'a>(&self, operation: &'a Operation, agent: u32) -> Result<(Run, &'a str), TextError> {
         let id =
             |name: crate::ElementId| match (self.order.agents.find(name.process), u32::try_from(name.time)) {
                 (Some(agent), Ok(time)) if time > 0 => Ok(Id { agent, time }),
@@ -356,7 +444,7 @@ impl Text {
             Change::Insert { time, place, text } => {
                 let time = u32::try_from(*time).unwrap_or(u32::MAX);
                 let parent = place.parent.map_or(Ok(ROOT), id)?;
-                if time <= parent.time || parent == ROOT && place.side == crate::Side::Left {
+                if time <= parent.time || parent == ROOT && place.side == Side::Left {
                     return Err(TextError::Malformed("it inserts a character at an impossible position"));
                 }
                 Ok((Run::Insert { first: Id { agent, time }, parent, side: place.side }, text))
@@ -379,7 +467,7 @@ impl Text {
             let theirs;
             (theirs, text) = split_chars(text, count);
             run.cut(len, start - after, count) == entry.run.cut(entry.len, start - entry.after, count)
-                && theirs == self.history.text(entry, start - entry.after, count)
+                && may_be_equal(self.history.text(entry, start - entry.after, count), theirs)
         })
     }
 
@@ -423,8 +511,7 @@ impl Text {
         if let Some(edits) = edits {
             edits.push(Edit::Insert { index: index as usize, text: text.to_owned() });
         }
-        self.history.inserted.push(text);
-        self.history.push(entry);
+        self.record(entry, text);
         Ok(())
     }
 
@@ -468,7 +555,7 @@ impl Text {
         }
         let last = if backwards { entry.len - 1 } else { 0 };
         entry.index = start.filter(|_| at_index).map(|index| index + last);
-        self.history.push(entry);
+        self.record(entry, "");
         Ok(())
     }
 

@@ -1,7 +1,7 @@
 //! One person appends to a long text, which stays a single run.
 use synod_text::{Change, ProcessId, VersionVector};
 
-use crate::{copy_of, text_with};
+use crate::{copy_of, merge_from, text_with};
 
 const LINE: &str = "αντλία 泵 läuft 🙂\n";
 
@@ -28,7 +28,7 @@ fn a_key_press_does_not_walk_over_the_run() {
         text.insert(text.len(), "ä").unwrap();
         let sent = text.since(&other.version());
         assert_eq!((sent.len(), sent[0].count()), (1, 1));
-        other.apply(&sent[0]).unwrap();
+        assert_eq!(merge_from(&mut other, &text).unwrap().operations(), sent);
     }
     assert_eq!(other.to_string(), text.to_string());
 }

@@ -1,13 +1,15 @@
 //! Tests the text against a naive Fugue, saving and loading, and bad input.
 mod bad_input;
 mod editor;
+mod forgetting;
 mod long_runs;
 mod many_authors;
 mod model;
 mod mutants;
+mod restored;
 mod saved;
 
-use synod_text::{Operation, ProcessId, Text, VersionVector};
+use synod_text::{News, Operation, ProcessId, Summary, Text, TextError, VersionVector};
 
 /// Returns a text into which this replica has written.
 fn text_with(replica: u64, content: &str) -> Text {
@@ -24,6 +26,18 @@ fn copy_of(text: &Text, replica: u64) -> Text {
 /// Applies the operations of the other text that this one lacks.
 fn sync_from(text: &mut Text, other: &Text) {
     other.since(&text.version()).iter().for_each(|it| text.apply(it).expect("causes came first"));
+}
+
+/// Saves the text without what was deleted, and loads it as this replica.
+fn forgetful_copy_of(text: &Text, replica: u64) -> Text {
+    Text::load(ProcessId(replica), &text.save_without_deleted()).expect("it was just saved")
+}
+
+/// Asks the other text for its news, and merges them. Both messages travel as bytes.
+fn merge_from(text: &mut Text, other: &Text) -> Result<News, TextError> {
+    let summary = Summary::from_bytes(&text.summary().to_bytes()).expect("it was just encoded");
+    let news = News::from_bytes(&other.news_for(&summary).to_bytes()).expect("it was just encoded");
+    text.merge(&news).map(|()| news)
 }
 
 fn all(text: &Text) -> Vec<Operation> {

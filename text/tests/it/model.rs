@@ -64,7 +64,7 @@ impl Trial {
         trial
     }
 
-    fn execute(&mut self, step: &Step) {
+    pub(crate) fn execute(&mut self, step: &Step) {
         match step {
             Step::Insert { at, position, text } => {
                 let (ours, model) = &mut self.0[*at];
@@ -96,7 +96,7 @@ impl Trial {
         }
     }
 
-    fn check(&self) {
+    pub(crate) fn check(&self) {
         for (ours, model) in &self.0 {
             assert_eq!(ours.to_string(), model.iter().collect::<String>(), "at {}", ours.replica());
             assert_eq!(ours.len(), model.len());

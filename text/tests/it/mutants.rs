@@ -1,6 +1,7 @@
 //! Thousands of altered texts and operations: each is an error or a text that works, and none a panic.
 //!
-//! The first byte of an encoding is `T` for a saved text and `O` for operations.
+//! The first byte of an encoding is `T` for a saved text, `O` for operations, `S` for a summary and `N` for
+//! news.
 use std::io::{Read, Write};
 
 use flate2::{Compression, Crc, read::DeflateDecoder, write::DeflateEncoder};
@@ -9,10 +10,10 @@ use proptest::{
     test_runner::{Config, RngSeed, TestRunner},
 };
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
-use synod_text::{DecodeError, ProcessId, Text, decode, encode};
+use synod_text::{DecodeError, News, ProcessId, Summary, Text, decode, encode};
 
 use crate::{
-    all, copy_of,
+    all, copy_of, forgetful_copy_of,
     model::{Trial, steps},
 };
 
@@ -61,10 +62,10 @@ fn samples(count: u64) -> Vec<Text> {
     (0..count).map(sample).filter(|text| !all(text).is_empty()).collect()
 }
 
-fn with_checksum(kind: u8, content: &[u8]) -> Vec<u8> {
+fn with_checksum(kind: u8, format: u8, content: &[u8]) -> Vec<u8> {
     let mut crc = Crc::new();
     crc.update(content);
-    [&[kind, 1][..], &crc.sum().to_le_bytes(), content].concat()
+    [&[kind, format][..], &crc.sum().to_le_bytes(), content].concat()
 }
 
 #[track_caller]
@@ -84,6 +85,11 @@ fn bytes_that_were_cut_short_or_altered_are_an_error() {
         let message = encode(&all(&text));
         any_damage_is_refused(&saved, |bytes| Text::load(ProcessId(9), bytes).is_err());
         any_damage_is_refused(&message, |bytes| decode(bytes).is_err());
+        any_damage_is_refused(&text.save_without_deleted(), |bytes| Text::load(ProcessId(9), bytes).is_err());
+        any_damage_is_refused(&text.summary().to_bytes(), |bytes| Summary::from_bytes(bytes).is_err());
+        any_damage_is_refused(&text.news_for(&text.summary()).to_bytes(), |bytes| {
+            News::from_bytes(bytes).is_err()
+        });
         assert_eq!(decode(&saved), Err(DecodeError::OtherKind));
     }
 }
@@ -94,8 +100,8 @@ fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
     let mut random = Random(Xoshiro256PlusPlus::seed_from_u64(1));
     let mut loaded = 0;
     let mut refused = 0;
-    for text in samples(20) {
-        let saved = text.save();
+    let texts = samples(20);
+    for saved in texts.iter().map(Text::save).chain(texts[..5].iter().map(Text::save_without_deleted)) {
         // The length in front is one or two bytes long.
         let start = HEAD + 1 + usize::from(saved[HEAD] >= 0x80);
         let mut content = Vec::new();
@@ -109,7 +115,7 @@ fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
             }
             let mut deflate = DeflateEncoder::new(length, Compression::fast());
             deflate.write_all(&altered).unwrap();
-            match Text::load(ProcessId(9), &with_checksum(b'T', &deflate.finish().unwrap())) {
+            match Text::load(ProcessId(9), &with_checksum(b'T', saved[1], &deflate.finish().unwrap())) {
                 Ok(mut text) => {
                     text.insert(text.len() / 2, "still works").unwrap();
                     assert_eq!(copy_of(&text, 8).to_string(), text.to_string());
@@ -133,7 +139,7 @@ fn altered_operations_with_a_right_checksum_are_refused_or_carried_out() {
         for _ in 0..200 {
             let mut altered = message[HEAD..].to_vec();
             random.alter(&mut altered);
-            let Ok(operations) = decode(&with_checksum(b'O', &altered)) else { continue };
+            let Ok(operations) = decode(&with_checksum(b'O', 1, &altered)) else { continue };
             let mut other = Text::new(ProcessId(9));
             for operation in &operations {
                 let before = other.version();
@@ -152,4 +158,38 @@ fn altered_operations_with_a_right_checksum_are_refused_or_carried_out() {
         }
     }
     assert!(applied > 1_000 && refused > 1_000, "one side was hardly tried: {applied} and {refused}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn altered_summaries_and_news_with_a_right_checksum_are_refused_or_carried_out() {
+    let mut random = Random(Xoshiro256PlusPlus::seed_from_u64(3));
+    let mut merged = 0;
+    let mut refused = 0;
+    for text in samples(10) {
+        let sender = forgetful_copy_of(&text, 8);
+        let mut receiver = Text::new(ProcessId(9));
+        let operations = all(&text);
+        operations[..operations.len().div_ceil(2)].iter().for_each(|it| receiver.apply(it).unwrap());
+        let summary = receiver.summary().to_bytes();
+        let news = sender.news_for(&receiver.summary()).to_bytes();
+
+        let mut altered = |bytes: &[u8]| {
+            let mut content = bytes[HEAD..].to_vec();
+            random.alter(&mut content);
+            with_checksum(bytes[0], 1, &content)
+        };
+        for _ in 0..100 {
+            let answer = Summary::from_bytes(&altered(&summary)).map(|summary| sender.news_for(&summary));
+            for news in [answer, News::from_bytes(&altered(&news))].into_iter().flatten() {
+                let mut receiver = receiver.clone();
+                match receiver.merge(&news) {
+                    Ok(()) => merged += 1,
+                    Err(_) => refused += 1,
+                }
+                assert_eq!(forgetful_copy_of(&receiver, 7).to_string(), receiver.to_string());
+            }
+        }
+    }
+    assert!(merged > 100 && refused > 100, "one side was hardly tried: {merged} and {refused}");
 }

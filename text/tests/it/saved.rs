@@ -14,6 +14,13 @@ const MESSAGE: &str = "\
     4f01a81c7db8010004021248656c6c6f2c2077c3b6726c6420f09f9982010e0310050113021e0d03616c6c02001901010e0102010201121e011b014a\
     020211010806808080808020001a01010e1e011101638080808080200102200101628080808080200202220101610208080201168080808080200324\
     050121";
+/// The same text without what was deleted, the summary of its copy, and the answer to that.
+const SMALL_TEXT: &str = "\
+    5402c9534b457375873b0e45401846ff6fe6dedbcc4546215e095aad5dd805a29bc21244a2b10395ce169436611fb41aaf05383939c901acbd9b9673\
+    6fc7031cac7e08b52ab60d88c46042fcf1a12f49df01e914c0e4e449727eeebd9c240318619de752dd7933dc86bec9944a8b3c8b2e";
+const SUMMARY: &str = "5301efd037c7012d0c0213008080808080200700";
+const NEWS: &str =
+    "4e01c6338f15030116f98ab7d4fff985a6fe0102098c9df8bbf9ff8df79d0180808080802003e1e5c7f0a5cfbb94be01";
 const EXPECTED_TEXT: &str = "J!elabcall 🙂";
 
 fn bytes(digits: &str) -> Vec<u8> {
@@ -32,4 +39,17 @@ fn a_text_opens_with_its_history() {
     operations.iter().for_each(|operation| heard.apply(operation).expect("causes came first"));
     assert_eq!(heard.to_string(), EXPECTED_TEXT);
     assert_eq!(copy_of(&heard, 8).to_string(), EXPECTED_TEXT);
+}
+
+/// Two releases that hashed differently would take each other for a reused id.
+#[test]
+fn a_text_without_deleted_characters_opens_with_the_hashes_of_the_whole() {
+    let small = Text::load(ProcessId(8), &bytes(SMALL_TEXT)).expect("it was saved");
+    assert_eq!(small.to_string(), EXPECTED_TEXT);
+    assert_eq!(small.summary().to_bytes(), bytes(SUMMARY));
+
+    let whole = Text::load(ProcessId(9), &bytes(TEXT)).expect("it was saved");
+    for text in [&small, &whole] {
+        assert_eq!(text.news_for(&small.summary()).to_bytes(), bytes(NEWS));
+    }
 }

@@ -1,0 +1,109 @@
+//! A file without deleted text is small, and its copy merges with all others.
+use std::io::Read;
+
+use flate2::read::DeflateDecoder;
+use proptest::prelude::*;
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
+use synod_text::{ProcessId, Text};
+
+use crate::{
+    all, copy_of, forgetful_copy_of, merge_from,
+    model::{REPLICAS, Step, Trial, steps},
+    sync_from, text_with,
+};
+
+/// Yrs 0.28 saves the same edits in 2,025 bytes.
+#[test]
+fn a_note_that_was_rewritten_50_times_is_saved_small() {
+    let mut random = Xoshiro256PlusPlus::seed_from_u64(1);
+    let mut note = Text::new(ProcessId(1));
+    for _ in 0..=50 {
+        let draft: String = (0..2_000).map(|_| random.random_range('a'..='z')).collect();
+        note.delete(0..note.len()).unwrap();
+        note.insert(0, &draft).unwrap();
+    }
+    let file = note.save_without_deleted();
+    assert!(file.len() < 2_025, "{} bytes", file.len());
+    assert_eq!(Text::load(ProcessId(2), &file).unwrap().to_string(), note.to_string());
+}
+
+/// Returns a text from which a secret was deleted, and a copy that has half of the secret.
+fn with_deleted_secret() -> (Text, Text) {
+    let mut text = text_with(1, "pin 47");
+    let behind = copy_of(&text, 2);
+    text.insert(6, "11 is gone").unwrap();
+    text.delete(4..9).unwrap();
+    (text, behind)
+}
+
+#[test]
+fn the_file_does_not_have_the_deleted_text() {
+    let (text, _) = with_deleted_secret();
+    let has_secret = |file: Vec<u8>| {
+        // The kind, the format, the checksum and the length take seven bytes.
+        let mut content = Vec::new();
+        DeflateDecoder::new(&file[7..]).read_to_end(&mut content).unwrap();
+        content.windows(4).any(|bytes| bytes == b"4711")
+    };
+    assert!(has_secret(text.save()));
+    assert!(!has_secret(text.save_without_deleted()));
+    assert!(!has_secret(forgetful_copy_of(&text, 3).save()));
+}
+
+#[test]
+fn only_a_file_with_forgotten_text_has_the_new_format() {
+    let (text, behind) = with_deleted_secret();
+    assert_eq!((text.save()[1], text.save_without_deleted()[1]), (1, 2));
+    assert_eq!(behind.save_without_deleted(), behind.save());
+}
+
+#[test]
+fn placeholders_and_the_real_text_may_come_in_any_order() {
+    let (mut text, mut behind) = with_deleted_secret();
+    let mut small = forgetful_copy_of(&text, 3);
+    sync_from(&mut behind, &small);
+    all(&text).iter().for_each(|operation| behind.apply(operation).unwrap());
+    all(&small).iter().for_each(|operation| text.apply(operation).unwrap());
+    all(&text).iter().for_each(|operation| small.apply(operation).unwrap());
+    assert_eq!([text, behind, small].map(|it| it.to_string()), ["pin is gone"; 3]);
+}
+
+#[test]
+fn old_changes_are_compared_only_once() {
+    let (text, behind) = with_deleted_secret();
+    let small = copy_of(&forgetful_copy_of(&text, 3), 4);
+    // This copy gets placeholders without a hash.
+    let mut unchecked = behind.clone();
+    sync_from(&mut unchecked, &small);
+
+    for mut peer in [behind, unchecked] {
+        assert_eq!(merge_from(&mut peer, &small).unwrap().operations(), all(&small));
+        assert_eq!(peer.to_string(), "pin is gone");
+        assert_eq!(merge_from(&mut peer, &small).unwrap().operations(), []);
+        assert_eq!(merge_from(&mut peer, &text).unwrap().operations(), []);
+    }
+}
+
+proptest! {
+    /// Before a step, a replica may restart from a small file. A sync is checked or plain.
+    #[test]
+    #[ignore = "slow"]
+    fn forgetting_changes_no_text_and_raises_no_false_alarm(
+        steps in steps(40),
+        choices in prop::collection::vec((0..3 * REPLICAS, any::<bool>()), 40),
+    ) {
+        let mut trial = Trial::after(&[]);
+        for (step, (restarting, is_checked)) in steps.iter().zip(choices) {
+            if let Some((text, _)) = trial.0.get_mut(restarting) {
+                *text = forgetful_copy_of(text, text.replica().0);
+            }
+            if let Step::Send { from, to } = *step && is_checked {
+                let sender = trial.0[from].0.clone();
+                merge_from(&mut trial.0[to].0, &sender).unwrap();
+                prop_assert_eq!(sender.since(&trial.0[to].0.version()), []);
+            }
+            trial.execute(step);
+            trial.check();
+        }
+    }
+}
