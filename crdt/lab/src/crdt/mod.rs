@@ -39,6 +39,7 @@ mod state_view;
 mod spans;
 mod spread;
 mod scopes;
+mod meaning;
 mod conform;
 
 /// Replicated data types, for use in tests and in the algorithm registry.

@@ -1,21 +1,26 @@
-//! The model checker's scopes for replicated data types, and the invariant that it checks at each step.
+//! The model checker's scopes for replicated data types, and the invariants that it checks at each step.
 //!
-//! The scopes change the tags of one topic, which are an add-wins set.
+//! Four scopes change the tags of one topic, which are an add-wins set, in each mode of replication. Each
+//! other type of the board has a scope that follows its spec in `tla/crdt/`.
 use synod_crdt::{
+    Dot, ProcessId,
     board::Change,
     replica::{Config, CrdtEvent, Replication, Request, Timer, converge},
 };
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
-use synod_protocol::{Algorithm as _, NodeId, Violation};
+use synod_protocol::{Algorithm as _, Input, NodeId, Violation};
 
-use super::{Crdt, CrdtNode};
+use super::{
+    Crdt, CrdtNode,
+    meaning::{CONFLICT, Updates},
+};
 use crate::explore::Explored;
 
 /// The replica that removes the tag. It makes no other update.
 const REMOVER: NodeId = NodeId(2);
 
 impl Explored for Crdt {
-    type Memory = Converge;
+    type Memory = BoardWatch;
 
     fn scopes() -> Vec<Scope<CrdtNode>> {
         vec![
@@ -23,6 +28,31 @@ impl Explored for Crdt {
             concurrent_add_and_remove("delta", Replication::Delta),
             concurrent_add_and_remove("state", Replication::State),
             concurrent_add_and_remove("op", Replication::Op),
+            one_type(
+                "counter",
+                "votes go up and down; the counter has each exactly once",
+                [2, -1, 4].map(Change::Vote),
+            ),
+            one_type(
+                "register",
+                "titles overwrite each other; the register keeps the latest ones",
+                [1, 2, 3].map(Change::Name),
+            ),
+            one_type(
+                "map",
+                "a topic is tagged and removed; the map loses only the tags that the remover saw",
+                [Change::Tag { topic: 0, tag: 0 }, Change::Tag { topic: 0, tag: 1 }, Change::RemoveTopic(0)],
+            ),
+            one_type(
+                "sequence",
+                "letters are typed at the front; the sequence does not interleave two authors",
+                ['a', 'b', 'c'].map(|letter| Change::Type { at: 0, letter }),
+            ),
+            one_type(
+                "tree",
+                "three folders are moved into each other; the tree has no cycle",
+                [(1, 2), (2, 3), (3, 1)].map(|(folder, into)| Change::Move { folder, into }),
+            ),
         ]
     }
 }
@@ -68,23 +98,48 @@ fn concurrent_add_and_remove(name: &'static str, replication: Replication) -> Sc
     }
 }
 
+/// A client makes three changes, each at either of two replicas, which exchange deltas at any two moments.
+fn one_type(name: &'static str, about: &'static str, changes: [Change; 3]) -> Scope<CrdtNode> {
+    let budget = Budget { requests: 3, timers: 2, ..Budget::default() };
+    Scope {
+        scripts: vec![changes.map(Request::Change).into()],
+        ..Scope::new(name, about, 2, Crdt::config(2), budget)
+    }
+}
+
+const MEANING: &str = "Meaning of Updates";
+
 const LEARNED: &str = "somebody learns of a change";
 const ADD_WINS: &str = "a tag that was removed is there, for it was added at the same time";
 const WAITS: &str = "an update waits for an earlier one";
 const RELAYED: &str = "a removal arrives by way of a third replica";
 
-/// Replicas with the same updates are equal. Checking this needs no history.
+/// Replicas with the same updates are equal, and each board shows what its updates mean.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Converge;
+#[non_exhaustive]
+pub struct BoardWatch {
+    updates: Updates,
+}
 
-impl Watch<CrdtNode> for Converge {
-    const ALWAYS: &'static [&'static str] = &["Strong Convergence"];
-    const SOMETIMES: &'static [&'static str] = &[LEARNED, ADD_WINS, WAITS, RELAYED];
+impl Watch<CrdtNode> for BoardWatch {
+    const ALWAYS: &'static [&'static str] = &["Strong Convergence", MEANING];
+    const SOMETIMES: &'static [&'static str] = &[LEARNED, ADD_WINS, WAITS, RELAYED, CONFLICT];
 
     fn watch(&mut self, moment: &Moment<'_, CrdtNode>, seen: &mut Seen) -> Result<(), Violation> {
         let node = moment.after;
         for other in moment.others() {
             converge((moment.node, node), other)?;
+        }
+
+        if let Some(Input::Request(_, Request::Change(change))) = moment.input
+            && let Some(CrdtEvent::Changed { update }) = moment.events().next()
+            && let Some(author) = moment.before
+        {
+            let dot = Dot { process: ProcessId(moment.node.0.into()), counter: *update };
+            self.updates.record(dot, change, author);
+        }
+        if let Err(why) = self.updates.check(node, seen) {
+            return Err(Violation::new(MEANING, format!("{} breaks {why}", moment.node)));
         }
 
         let is_news =
@@ -94,6 +149,7 @@ impl Watch<CrdtNode> for Converge {
         }
 
         // The removal was relayed if it arrives from a replica other than its author.
+        let has_removal = |replica| self.updates.has_untag(replica);
         let learns_removal = has_removal(node) && moment.before.is_some_and(|before| !has_removal(before));
         let is_relayed = |event: &CrdtEvent| matches!(event, CrdtEvent::Learned { from } if *from != REMOVER);
         if learns_removal && moment.events().any(is_relayed) {
@@ -109,8 +165,4 @@ impl Watch<CrdtNode> for Converge {
         }
         Ok(())
     }
-}
-
-fn has_removal(replica: &CrdtNode) -> bool {
-    replica.known().updates.iter().any(|(process, _)| process.0 == u64::from(REMOVER.0))
 }

@@ -5,6 +5,7 @@ use synod_crdt_lab::crdt::Crdt;
 use synod_lab_checks as checks;
 
 mod span_names;
+mod types;
 
 #[test]
 fn a_sweep_of_crdt_holds() {
