@@ -261,7 +261,8 @@ const IN_TESTS: &[(&str, &[&str])] = &[
     ("lab-core", &["raft"]),
     ("storage", &["storage-crash"]),
     ("protocol-codec-tests", &["protocol-codec"]),
-    ("model-check-tests", &["model-check"]),
+    // Plain values have their stateright models here.
+    ("model-check-tests", &["model-check", "vector-clock", "crdt"]),
     ("simulator-tests", &["simulator", "runtime-log"]),
     // The tests of spans need runs with faults.
     ("telemetry", &["simulator"]),

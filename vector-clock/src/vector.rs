@@ -1,7 +1,7 @@
 //! The vector clock, which captures the happened-before relation exactly.
 //!
 //! Fidge, *Timestamps in Message-Passing Systems That Preserve the Partial Ordering*, 1988; Mattern, *Virtual
-//! Time and Global States of Distributed Systems*, 1989.
+//! Time and Global States of Distributed Systems*, 1989. `tla/vector-clock/VectorClock.tla` specifies it.
 use serde::{Deserialize, Serialize};
 
 use crate::{

@@ -8,10 +8,11 @@
 //! `tla/linearizability` specifies the same search, and `linearizability/mutants/wgl.toml` has the bugs that
 //! this model must catch. The model is in this package because no lab's project gets a copy of it, and
 //! because it builds stateright anyway.
-use stateright::{Checker, Expectation, HasDiscoveries, Model, Property};
+use stateright::{Model, Property};
 use synod_linearizability::{self as linearizability, Options, Verdict, check_model, wgl};
 
 use self::Request::{FlakyWrite, Read, Write};
+use crate::exhaustive::assert_holds;
 
 /// A register's number, and what is asked of it.
 type Op = (usize, Request);
@@ -24,43 +25,34 @@ const READ_AND_WRITE: &[Op] = &[(0, Read), (0, Write(1))];
 
 #[test]
 fn all_histories_of_two_calls() {
-    check(Histories { max_calls: 2, ops: EACH_REQUEST, has_ties: true, checks_fast: true }, 1_352);
+    assert_holds(Histories { max_calls: 2, ops: EACH_REQUEST, has_ties: true, checks_fast: true }, 1_352);
 }
 
 #[test]
 #[ignore = "slow"]
 fn all_histories_of_three_calls() {
-    check(Histories { max_calls: 3, ops: EACH_REQUEST, has_ties: false, checks_fast: true }, 7_200);
+    assert_holds(Histories { max_calls: 3, ops: EACH_REQUEST, has_ties: false, checks_fast: true }, 7_200);
 }
 
 #[test]
 #[ignore = "slow"]
 fn all_histories_of_four_calls() {
-    check(Histories { max_calls: 4, ops: READ_AND_WRITE, has_ties: false, checks_fast: false }, 16_861);
+    assert_holds(
+        Histories { max_calls: 4, ops: READ_AND_WRITE, has_ties: false, checks_fast: false },
+        16_861,
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn all_histories_with_equal_times() {
-    check(Histories { max_calls: 3, ops: READ_AND_WRITE, has_ties: true, checks_fast: false }, 20_629);
+    assert_holds(Histories { max_calls: 3, ops: READ_AND_WRITE, has_ties: true, checks_fast: false }, 20_629);
 }
 
 #[test]
 fn all_histories_of_two_registers() {
     let ops = &[(0, Read), (0, Write(1)), (1, Read), (1, Write(1))];
-    check(Histories { max_calls: 2, ops, has_ties: true, checks_fast: true }, 1_249);
-}
-
-#[track_caller]
-fn check(model: Histories, histories: usize) {
-    let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
-    for (name, path) in checker.discoveries() {
-        let is_goal = checker.model().property(name).expectation == Expectation::Sometimes;
-        assert!(is_goal, "\"{name}\" is violated by {:?}", path.last_state());
-    }
-
-    checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), histories);
+    assert_holds(Histories { max_calls: 2, ops, has_ties: true, checks_fast: true }, 1_249);
 }
 
 /// All histories within these bounds.
