@@ -173,6 +173,14 @@ impl Simulated for Crdt {
             .fixed("members replication")
             .free("exchange_interval most_kept")
             .converges_on(r#""Read""#)
-            .report(|_, config| Report::new().voters(&config.members))
+            .report(|replica, config| {
+                let report = Report::new().voters(&config.members);
+                // Only operations can be known to exist before they arrive.
+                if config.replication == Replication::Op {
+                    report.detail("lag", replica.lag())
+                } else {
+                    report
+                }
+            })
     }
 }
