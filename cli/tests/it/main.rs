@@ -13,6 +13,8 @@ mod verdicts;
 mod liveness;
 #[cfg(feature = "algorithms")]
 mod outages;
+#[cfg(feature = "algorithms")]
+mod large_values;
 mod settings;
 mod recordings;
 mod measure;

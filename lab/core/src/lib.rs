@@ -104,14 +104,14 @@ pub use counterexample::replay::holds;
 pub use counterexample::{Counterexample, replay::check_replay};
 pub use differing::differing;
 pub use explore::check::Check;
-pub use promise::Promise;
+pub use promise::{LargeValues, Promise};
 pub use registry::{Entry, Listing, Spec};
 #[doc(hidden)]
 #[deprecated(note = "renamed to `RunDefaults`")]
 pub use simulated::RunDefaults as Usual;
 pub use simulated::{
-    Byzantine, Compose, Invariants, LargeValues, Parts, RunDefaults, Simulated, in_words, invariant,
-    scenario, simulate, simulation, simulation_of,
+    Byzantine, Compose, Invariants, Parts, RunDefaults, Simulated, in_words, invariant, scenario, simulate,
+    simulation, simulation_of,
 };
 #[cfg(feature = "proptest")]
 pub use strategy::sample;

@@ -17,6 +17,9 @@ use synod_simulator::ClientCall;
 
 pub(crate) mod anomalies;
 pub use anomalies::Anomalies;
+mod large_values;
+pub use large_values::LargeValues;
+pub(crate) use large_values::Scale;
 
 /// The checker needs some thousand steps for a run of a few thousand calls. This limit ends its search in a
 /// history that is too hard.
@@ -41,6 +44,7 @@ pub struct Promise<N: Node> {
     pub(crate) kind: Kind<N>,
     /// The anomalies that are counted instead of failing the run.
     pub(crate) expected_anomalies: &'static [&'static str],
+    pub(crate) large_values: Option<LargeValues<N>>,
 }
 
 /// The checker of a promise.
@@ -129,32 +133,29 @@ impl<N: Node> Interpreter<N> {
 impl<N: Node> Promise<N> {
     /// Promises nothing, so the history is not checked.
     pub const fn nothing() -> Self {
-        Promise { kind: Kind::Nothing, expected_anomalies: &[] }
+        Promise::of(Kind::Nothing)
     }
 
     /// Promises linearizability: some order of all calls agrees with real time and explains every response
     /// (Herlihy & Wing 1990). `meaning` maps a request and its response to an operation on one object:
     /// [`Op::Read`] and [`Op::Write`] on a register, [`Op::Enq`] and [`Op::Deq`] on a queue, and so on.
     pub const fn linearizable(meaning: Meaning<N>) -> Self {
-        Promise {
-            kind: Kind::Objects { data_type: None, operation: Interpreter::Meaning(meaning) },
-            expected_anomalies: &[],
-        }
+        Promise::of(Kind::Objects { data_type: None, operation: Interpreter::Meaning(meaning) })
     }
 
     /// Promises that many objects of one type are linearizable. `operation` names the object, or returns
     /// `None` for a call that touches none, such as a membership change. If a response leaves open whether
     /// the call took effect, leave the operation without a result.
     pub const fn objects(data_type: DataType, operation: fn(&ClientCall<N>) -> Option<Operation>) -> Self {
-        Promise {
-            kind: Kind::Objects { data_type: Some(data_type), operation: Interpreter::Operation(operation) },
-            expected_anomalies: &[],
-        }
+        Promise::of(Kind::Objects {
+            data_type: Some(data_type),
+            operation: Interpreter::Operation(operation),
+        })
     }
 
     /// Promises the isolation level `model` for transactions that append to lists and read them.
     pub const fn serializable(model: Model, transaction: fn(&ClientCall<N>) -> Transaction) -> Self {
-        Promise { kind: Kind::Transactions { model, transaction }, expected_anomalies: &[] }
+        Promise::of(Kind::Transactions { model, transaction })
     }
 
     /// Creates a promise with a custom checker. `name` appears in the table of verdicts, and `property` is
@@ -165,7 +166,7 @@ impl<N: Node> Promise<N> {
         judge: Judge<N>,
         line: fn(&ClientCall<N>) -> Json,
     ) -> Self {
-        Promise { kind: Kind::Own { name, property, judge, line }, expected_anomalies: &[] }
+        Promise::of(Kind::Own { name, property, judge, line })
     }
 
     /// Counts these anomalies instead of failing on them. Any other anomaly still breaks the promise.
@@ -181,6 +182,16 @@ impl<N: Node> Promise<N> {
     #[must_use]
     pub const fn expecting(self, anomalies: &'static [&'static str]) -> Self {
         Promise { expected_anomalies: anomalies, ..self }
+    }
+
+    /// Also promises progress with large values on slow links, which some seeds of a sweep then test.
+    #[must_use]
+    pub const fn with_large_values(self, large_values: LargeValues<N>) -> Self {
+        Promise { large_values: Some(large_values), ..self }
+    }
+
+    const fn of(kind: Kind<N>) -> Self {
+        Promise { kind, expected_anomalies: &[], large_values: None }
     }
 
     /// Returns whether the call may change an object. Other promises do not tell reads from writes.

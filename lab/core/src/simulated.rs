@@ -37,9 +37,6 @@ pub(crate) use setup::{adapted_to_faults, load, with_hooks};
 pub use setup::{scenario, simulate, simulation, simulation_of};
 mod mixing;
 pub(crate) use mixing::{Mixing, dropped_nodes, new_config};
-mod large_values;
-pub use large_values::LargeValues;
-pub(crate) use large_values::Scale;
 mod label;
 
 mod defaults;
@@ -70,7 +67,7 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// |---|---|
 /// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`reuse_response`](Self::reuse_response), [`load`](Self::load), [`random_workload`](Self::random_workload), [`ends_session`](Self::ends_session) |
 /// | Safety | [`properties`](Self::properties), [`confirmed_reads`](Self::confirmed_reads) |
-/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`pending_work`](Self::pending_work), [`disagreement`](Self::disagreement), [`large_values`](Self::large_values) |
+/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`pending_work`](Self::pending_work), [`disagreement`](Self::disagreement) |
 /// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`max_down`](Self::max_down), [`must_restart`](Self::must_restart), [`is_fault_target`](Self::is_fault_target), [`has_rejoined`](Self::has_rejoined) |
 /// | Byzantine faults | [`byzantine`](Self::byzantine), [`re_sign`](Self::re_sign), [`COMPOSE`](Self::COMPOSE) |
 /// | Node configuration | [`random_config`](Self::random_config), [`real_config`](Self::real_config), [`deployment`](Self::deployment), [`SAME_ON_ALL_NODES`](Self::SAME_ON_ALL_NODES), [`losing_disks`](Self::losing_disks), [`with_clock_drift`](Self::with_clock_drift) |
@@ -190,12 +187,6 @@ pub trait Simulated: Algorithm {
     /// work](Self::pending_work), nodes get this time once for every 3,000 calls of the run. For convergence,
     /// they get it once for every eight nodes.
     const SERVES_WITHIN: Duration = Duration::from_secs(20);
-
-    /// Promises progress with large values on slow links, which some seeds of a sweep then test. By default,
-    /// the algorithm makes no such promise.
-    fn large_values() -> Option<LargeValues<Self::Node>> {
-        None
-    }
 
     /// Whether safety depends on the length of a timer, as with a lease. Sweeps then skip all runs in which a
     /// timer may fire at any moment: each seed's untimed runs, and the search for an untimed counterexample.

@@ -94,6 +94,21 @@ fn a_link_carries_no_more_than_its_bandwidth() {
 }
 
 #[test]
+fn a_slow_link_keeps_its_order_and_slows_no_other() {
+    let mut config = busy_config(1);
+    config.set_knob("network.slow_links", "100 to n3").expect("it is a setting");
+    let (to_n3, others): (Vec<_>, Vec<_>) =
+        deliveries_in(&trace_of(config)).into_iter().partition(|delivery| delivery.to == NodeId(3));
+
+    assert!(others.iter().all(|delivery| delivery.arrived - delivery.sent < MS(10)));
+    // Unlike the fault `bandwidth`, it loses no message that waits for long.
+    assert!(to_n3.iter().any(|delivery| delivery.arrived - delivery.sent > MS(1_000)));
+    for from in [1, 2, 4, 5].map(NodeId) {
+        assert!(to_n3.iter().filter(|delivery| delivery.from == from).is_sorted_by_key(|it| it.sent));
+    }
+}
+
+#[test]
 fn a_clogged_link_holds_what_it_is_given_and_releases_it() {
     let mut clogs = 0;
     let mut released = 0;

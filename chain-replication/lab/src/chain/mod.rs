@@ -21,7 +21,7 @@ use std::{collections::BTreeSet, marker::PhantomData, time::Duration};
 
 use synod_chain_replication::{ChainEvent, Config, Reads, RoleName, Watch};
 use synod_kv::{Command, Store};
-use synod_lab_core::LargeValues;
+use synod_lab_core::{LargeValues, Promise};
 use synod_protocol::{
     Algorithm, Effect, Node, NodeId, Note, Quorum, StateMachine,
     deployment::{Deployment, Report},
@@ -133,7 +133,6 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         random_workload: key_value::drawn,
         parse_request: key_value::short::parse_request,
         renumber: key_value::renumber,
-        promise: key_value::promise(),
         invariants: Watch::<Store>::default(),
         properties: synod_chain_replication::invariants::PROPERTIES,
         coverage_goals: coverage::ChainCoverage::new(R::READS),
@@ -152,8 +151,9 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         Some(ConfirmedReads::new(Store::is_read_only, master))
     }
 
-    fn large_values() -> Option<LargeValues<ChainNode>> {
-        Some(large_values().catches_up(|nodes| nodes.iter().find_map(|(_, node)| lag(node))))
+    fn promise() -> Promise<ChainNode> {
+        let large_values = large_values().catches_up(|nodes| nodes.iter().find_map(|(_, node)| lag(node)));
+        key_value::promise().with_large_values(large_values)
     }
 
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;

@@ -19,7 +19,7 @@
 //! Clients use the common workload of the store (`key_value.rs`).
 use synod_chain_replication::{self as chain, RoleName};
 use synod_chain_replication_lab::chain::{lag, large_values};
-use synod_lab_core::LargeValues;
+use synod_lab_core::Promise;
 use synod_protocol::{
     Algorithm, Effect, Input, NodeId, Note, StepKind,
     deployment::{Deployment, Report},
@@ -107,7 +107,6 @@ impl Simulated for ChainRaft {
         random_workload: key_value::drawn,
         parse_request: key_value::short::parse_request,
         renumber: key_value::renumber,
-        promise: key_value::promise(),
         invariants: Watch::default(),
         properties: Watch::PROPERTIES,
         coverage_goals: coverage::ChainRaftCoverage::default(),
@@ -119,8 +118,10 @@ impl Simulated for ChainRaft {
         has_rejoined: has_rejoined,
     }
 
-    fn large_values() -> Option<LargeValues<ChainRaftNode>> {
-        Some(large_values().catches_up(|nodes| nodes.iter().find_map(|(_, node)| lag(node.chain()?))))
+    fn promise() -> Promise<ChainRaftNode> {
+        let large_values = large_values::<ChainRaftNode>()
+            .catches_up(|nodes| nodes.iter().find_map(|(_, node)| lag(node.chain()?)));
+        key_value::promise().with_large_values(large_values)
     }
 
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;

@@ -31,7 +31,7 @@ impl AlgorithmTable {
         AlgorithmTable {
             byzantine: ByzantineModel::of::<A>(),
             mixing: Mixing::of::<A>(),
-            large_values: || Some(A::large_values()?.scale),
+            large_values: || Some(A::promise().large_values?.scale),
             lecture: A::LECTURE,
             adapter_crate: None,
             boot_debugger: live::start::<A>,

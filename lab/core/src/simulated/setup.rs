@@ -53,7 +53,7 @@ pub fn simulation<'a, A: Simulated>(
 pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
     // Some requests quote an earlier response, such as a lock's token.
     let reuse_response = A::reuse_response();
-    let load = match (config.value_bytes(), A::large_values()) {
+    let load = match (config.value_bytes(), A::promise().large_values) {
         (Some(bytes), Some(large)) => {
             let request = large.request;
             Load::new(move |client, nth, draws| request(client, nth, bytes, draws))
@@ -90,9 +90,9 @@ pub fn simulation_of<'a, A: Simulated>(
     if A::ASKS_IN_ORDER {
         refuse_open_loop(config)?;
     }
-    if config.value_bytes().is_some() && A::large_values().is_none() {
+    if config.value_bytes().is_some() && A::promise().large_values.is_none() {
         let why =
-            "it has no request of a given size (`Simulated::large_values`); leave client.value_bytes out";
+            "it has no request of a given size (`Promise::with_large_values`); leave client.value_bytes out";
         return Err(ConfigError::Nodes(why.to_owned()));
     }
     scripted_requests::<A>(config)?;
@@ -130,7 +130,7 @@ pub fn simulate<A: Simulated>(
 
 /// Passes the algorithm's hooks for fault injection, scenarios, liveness and convergence to the simulator.
 pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> SimulationOf<'_, A> {
-    let large_values = simulation.config().value_bytes().and_then(|_| A::large_values());
+    let large_values = simulation.config().value_bytes().and_then(|_| A::promise().large_values);
     let simulation = match large_values.and_then(|large| large.disagreement).or(A::disagreement()) {
         Some(convergence_check) => simulation.disagreement(convergence_check),
         None => simulation,

@@ -15,7 +15,8 @@ use crate::{
         live::Cluster,
         model_check::{CheckReport, ExtraOptions, OptionError, Options},
     },
-    simulated::{Mixing, Scale},
+    promise::Scale,
+    simulated::Mixing,
 };
 
 /// The functions and facts that the public fields of [`Subject`](super::Subject) lack, or offer only in a

@@ -10,8 +10,8 @@ use synod_simulator::{Client, Config, ConfigError, Draws, Fault, LivenessGoal, O
 use super::Options;
 use crate::{
     load::{LARGE_VALUES_PREFIX, require_progress_under_load},
+    promise::Scale,
     run::configure,
-    simulated::Scale,
     subject::Subject,
 };
 
@@ -57,8 +57,7 @@ impl Options {
     /// Tells a user who has set `large_values.share` that the algorithm has no such runs.
     pub(super) fn large_values_note(&self, subject: &Subject) -> Option<String> {
         let is_asked_for = self.overrides.set.iter().any(|(name, _)| name.starts_with(LARGE_VALUES_PREFIX));
-        let note =
-            "no run has large values, because the algorithm promises nothing in `Simulated::large_values`";
+        let note = "no run has large values, because the algorithm has no `Promise::with_large_values`";
         (is_asked_for && (subject.table().large_values)().is_none()).then(|| note.to_owned())
     }
 }

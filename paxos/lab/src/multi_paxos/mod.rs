@@ -14,7 +14,7 @@
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
-use synod_lab_core::{LargeValues, differing};
+use synod_lab_core::{Promise, differing};
 use synod_paxos::{
     QuorumSizes,
     multi::{self, Config, LeaseConfig, MultiPaxosEvent, Watch},
@@ -92,7 +92,6 @@ impl Algorithm for MultiPaxos {
 impl Simulated for MultiPaxos {
     crate::forward! {
         load: clients::load,
-        promise: clients::promise(),
         invariants: Watch::<Store>::default(),
         properties: multi::invariants::PROPERTIES,
         coverage_goals: coverage::MultiPaxosCoverage::default(),
@@ -127,11 +126,12 @@ impl Simulated for MultiPaxos {
     }
 
     /// The limits are those of real nodes, divided by 128. The slowest link stands for 2 MB/s.
-    fn large_values() -> Option<LargeValues<MultiPaxosNode>> {
-        let promise = key_value::large_values()
+    fn promise() -> Promise<MultiPaxosNode> {
+        let large_values = key_value::large_values()
             .settings(&[("threshold.message_bytes", "8192"), ("threshold.large_bytes", "8192")])
-            .slowest(Duration::from_millis(500));
-        Some(promise.catches_up(|nodes| differing(nodes, |node| node.chosen().0)))
+            .slowest(Duration::from_millis(500))
+            .catches_up(|nodes| differing(nodes, |node: &MultiPaxosNode| node.chosen().0));
+        clients::promise().with_large_values(large_values)
     }
 
     fn tolerance_under(load: &load::WorkloadParams, nodes: u32) -> Tolerance {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
-use synod_lab_core::{LargeValues, differing};
+use synod_lab_core::{Promise, differing};
 use synod_protocol::{
     Algorithm, ClientId, Node, NodeId, Quorum, StateMachine, StepKind,
     deployment::{Deployment, Report},
@@ -57,7 +57,6 @@ impl Algorithm for FullRaft {
 impl Simulated for FullRaft {
     crate::forward! {
         load: clients::load,
-        promise: clients::promise(),
         invariants: Watch::<Store>::default(),
         properties: synod_raft::invariants::PROPERTIES,
         coverage_goals: coverage::FullCoverage::default(),
@@ -106,14 +105,16 @@ impl Simulated for FullRaft {
     }
 
     /// The limits are those of real nodes, divided by 128.
-    fn large_values() -> Option<LargeValues<FullNode>> {
-        let promise = key_value::large_values().settings(&[
-            ("node.max_bytes_per_message", "8192"),
-            ("node.max_bytes_in_flight", "32768"),
-            ("node.snapshot_piece_bytes", "8192"),
-            ("node.snapshot_after_bytes", "131072"),
-        ]);
-        Some(promise.catches_up(|nodes| differing(nodes, FullNode::last_applied)))
+    fn promise() -> Promise<FullNode> {
+        let large_values = key_value::large_values()
+            .settings(&[
+                ("node.max_bytes_per_message", "8192"),
+                ("node.max_bytes_in_flight", "32768"),
+                ("node.snapshot_piece_bytes", "8192"),
+                ("node.snapshot_after_bytes", "131072"),
+            ])
+            .catches_up(|nodes| differing(nodes, FullNode::last_applied));
+        clients::promise().with_large_values(large_values)
     }
 
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;

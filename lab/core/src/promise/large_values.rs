@@ -7,8 +7,8 @@ use synod_simulator::{Disagreement, Draws};
 /// Returns the `nth` request of a client, which writes a value of this many bytes.
 type LargeRequest<N> = fn(ClientId, u64, usize, &mut Draws) -> <N as Node>::Request;
 
-/// Promises progress at the rate that slow links allow, when each call writes a large value. Return it from
-/// [`Simulated::large_values`](crate::Simulated::large_values).
+/// Promises progress at the rate that slow links allow, when each call writes a large value. Pass it to
+/// [`Promise::with_large_values`](crate::Promise::with_large_values).
 ///
 /// One seed in eight then adds a run in which nodes crash and are partitioned, and some links stay slow
 /// after the heal. The calls must succeed within three times the time that their values need on a link, plus
@@ -18,10 +18,11 @@ type LargeRequest<N> = fn(ClientId, u64, usize, &mut Draws) -> <N as Node>::Requ
 /// algorithm's limits are scaled too.
 ///
 /// ```
-/// # use synod_lab_core::{LargeValues, protocol::Node};
-/// # fn large_values<N: Node<Request = String>>() -> Option<LargeValues<N>> {
+/// # use synod_lab_core::{LargeValues, Promise, protocol::Node};
+/// # fn promise<N: Node<Request = String>>() -> Promise<N> {
 /// let write = |client, nth, bytes, _: &mut _| format!("{client}.{nth}{}", "_".repeat(bytes));
-/// Some(LargeValues::new(8_192, write).settings(&[("node.max_bytes_per_message", "8192")]))
+/// let limits = &[("node.max_bytes_per_message", "8192")];
+/// Promise::nothing().with_large_values(LargeValues::new(8_192, write).settings(limits))
 /// # }
 /// ```
 #[derive(Debug)]
@@ -30,6 +31,14 @@ pub struct LargeValues<N: Node> {
     pub(crate) request: LargeRequest<N>,
     pub(crate) disagreement: Option<Disagreement<N>>,
 }
+
+/// A derive would require `N: Copy`.
+impl<N: Node> Clone for LargeValues<N> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+impl<N: Node> Copy for LargeValues<N> {}
 
 /// The part of the promise that needs no type of the algorithm.
 #[derive(Clone, Copy, Debug)]
