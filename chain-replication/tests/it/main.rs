@@ -6,6 +6,7 @@ mod bad_input;
 mod dialogues;
 mod joins_under_load;
 mod large_state;
+mod flow_control;
 mod rejoins;
 mod watched;
 mod script;

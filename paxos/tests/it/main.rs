@@ -13,6 +13,7 @@ mod laws;
 mod long_logs;
 mod large_state;
 mod slow_disks;
+mod flow_control;
 mod bad_input;
 mod far_slots;
 mod stage;

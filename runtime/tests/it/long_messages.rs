@@ -21,16 +21,23 @@ const FIRST_BOOT: u64 = 1;
 /// This is just above the 48 MiB from which a message is sent in fragments.
 const LONG_BYTES: usize = 49 << 20;
 
+/// These are 77 pieces of 64 KiB, which is more than may be sent ahead of the receipts.
+const ANNOUNCED_BYTES: usize = 5_000_000;
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
-struct Text(String);
+enum Note {
+    Text(String),
+    Ping,
+}
 
 /// A node that sends n2 a text of the length that a client asks for, and shows the lengths that it has heard.
+/// A text of `ANNOUNCED_BYTES` follows a keep-alive, which counts as the length 0.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct TextSender(Vec<usize>);
 
 impl Node for TextSender {
     type Config = ();
-    type Message = Text;
+    type Message = Note;
     type Timer = ();
     type Request = usize;
     type Response = ();
@@ -39,15 +46,21 @@ impl Node for TextSender {
     type Durable = ();
     type View = Vec<usize>;
 
+    const KEEP_ALIVES: &'static [&'static str] = &["Ping"];
+
     fn boot(_: NodeId, (): &(), (): (), _: &mut Effects<Self>) -> Self {
         TextSender(Vec::new())
     }
 
     fn on_request(&mut self, _: Caller, length: &usize, out: &mut Effects<Self>) {
-        out.send(NodeId(RECEIVER), Text(format!("<{}>", "x".repeat(length - 2))));
+        if *length == ANNOUNCED_BYTES {
+            out.send(NodeId(RECEIVER), Note::Ping);
+        }
+        out.send(NodeId(RECEIVER), Note::Text(format!("<{}>", "x".repeat(length - 2))));
     }
 
-    fn on_message(&mut self, _: NodeId, Text(text): &Text, _: &mut Effects<Self>) {
+    fn on_message(&mut self, _: NodeId, note: &Note, _: &mut Effects<Self>) {
+        let Note::Text(text) = note else { return self.0.push(0) };
         assert!(text.starts_with("<x") && text.ends_with("x>"));
         self.0.push(text.len());
     }
@@ -150,4 +163,19 @@ fn a_transfer_ends_when_its_receiver_restarts_or_falls_silent() {
     let after = |seconds| Time::ZERO.after(Duration::from_secs(seconds));
     assert!(sender.is_transferring(after(9)));
     assert!(!sender.is_transferring(after(10)));
+}
+
+#[test]
+fn a_keep_alive_comes_before_each_piece_and_no_message_overtakes_them() {
+    let mut sender = TestNode::new(SENDER, FIRST_BOOT);
+    let mut receiver = TestNode::new(RECEIVER, FIRST_BOOT);
+    sender.send_text(ANNOUNCED_BYTES);
+    sender.send_text(8);
+    while sender.deliver_to(&mut receiver) && receiver.deliver_to(&mut sender) {}
+    sender.send_text(9);
+    sender.deliver_to(&mut receiver);
+
+    let mut expected = vec![0; 77];
+    expected.extend([ANNOUNCED_BYTES, 9]);
+    assert_eq!(receiver.machine.status().view, serde_json::json!(expected));
 }
