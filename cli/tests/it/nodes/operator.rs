@@ -21,6 +21,8 @@ mod manual;
 mod members;
 mod replaced;
 mod scenarios;
+mod slow_links;
+mod guards;
 mod namesakes;
 
 /// A setting for chain replication that keeps the master from declaring a server dead only because the

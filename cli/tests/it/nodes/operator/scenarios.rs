@@ -1,15 +1,26 @@
-//! The table of an operator's scenarios: each runs against Raft, Multi-Paxos, chain replication and CRAQ.
+//! The table of an operator's scenarios: each runs against Raft, Multi-Paxos, chain replication, CRAQ and
+//! `chain-raft`.
 //!
 //! n1, n2 and n3 hold the data, and n4 is the master of a chain. No node sees another one's folder.
 use std::fs;
 
-use super::{Nodes, has};
+use serde_json::Value as Json;
+
+use super::{
+    Nodes,
+    guards::{
+        a_link_works_one_way, a_refused_start_changes_no_file, a_restarted_leader_does_not_claim_its_term,
+        a_snapshot_erases_deleted_values, an_old_copy_is_refused_at_every_boot,
+    },
+    has,
+    slow_links::{catch_up_on_a_slow_link, large_puts_on_slow_links, one_key_is_overwritten},
+};
 use crate::{stderr, stdout, synod};
 
 macro_rules! table {
     ($($scenario:ident),*) => {$(
         mod $scenario {
-            table!($scenario: raft multipaxos chain craq);
+            table!($scenario: raft multipaxos chain craq chain_raft);
         }
     )*};
     ($scenario:ident: $($algorithm:ident)*) => {$(
@@ -22,24 +33,50 @@ macro_rules! table {
 }
 
 table!(boot_in_any_order, missing_volume, large_state, change_of_members, backup_and_restore);
+table!(large_puts_on_slow_links, catch_up_on_a_slow_link, one_key_is_overwritten);
+table!(a_snapshot_erases_deleted_values, an_old_copy_is_refused_at_every_boot, a_link_works_one_way);
+table!(a_restarted_leader_does_not_claim_its_term, a_refused_start_changes_no_file);
 
 impl Nodes {
-    fn is_chain(&self) -> bool {
-        ["chain", "craq"].contains(&self.algorithm)
+    pub(super) fn is_chain(&self) -> bool {
+        ["chain", "craq", "chain-raft"].contains(&self.algorithm)
     }
 
-    fn all(&self) -> Vec<u16> {
+    pub(super) fn all(&self) -> Vec<u16> {
         (1..=if self.is_chain() { 4 } else { 3 }).collect()
     }
 
     /// Writes the config as the manual has it.
     fn configure_as_documented(&self) {
-        let settings = if self.is_chain() { "detection_interval = \"500ms\"" } else { "" };
-        self.configure(self.all().len() as u16, settings);
+        self.configure_with_timeout("500ms", "150ms..300ms");
+    }
+
+    /// Writes the config with a chain's `detection_interval`, or else this `election_timeout`.
+    pub(super) fn configure_with_timeout(&self, detection: &str, election: &str) {
+        let settings = match self.algorithm {
+            "chain-raft" => {
+                format!(
+                    "masters.members = [4]\nchain.servers = [1,2,3]\nchain.detection_interval = \"{detection}\""
+                )
+            }
+            "chain" | "craq" => format!("detection_interval = \"{detection}\""),
+            _ => format!("election_timeout = \"{election}\""),
+        };
+        self.configure(self.all().len() as u16, &settings);
         self.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
     }
 
-    fn boot_all(&mut self) {
+    /// Sends what one node says to another to this port instead.
+    pub(super) fn route(&self, from: u16, to: u16, port: u16) {
+        let node = format!("id = {from}\n");
+        self.write_edited_config(
+            "cluster.toml",
+            &node,
+            &format!("{node}routes.{to} = \"127.0.0.1:{port}\"\n"),
+        );
+    }
+
+    pub(super) fn boot_all(&mut self) {
         self.spawn_apart(&self.all(), "");
         self.wait_until_ready(&self.all());
     }
@@ -54,14 +91,10 @@ impl Nodes {
             self.says(id, "listens on");
             if self.running.len() == 2 && self.running.contains_key(&4) && id != 4 {
                 // A busy machine may have had this server excluded just before the crash.
-                super::until(
-                    || self.view(id.into()).to_string(),
-                    || {
-                        ["alone", "joining", "outside"]
-                            .iter()
-                            .any(|role| self.view(id.into())["role"] == *role)
-                    },
-                );
+                let status = || self.status_of(id);
+                let is_given_up =
+                    || ["alone", "joining", "outside"].map(Json::from).contains(&status()["role"]);
+                super::until(|| status().to_string(), is_given_up);
             }
         }
         self.wait_until_ready(&all);
@@ -70,6 +103,7 @@ impl Nodes {
 
 /// Returns a cluster in which `stock` is `old`, and all nodes have met.
 fn running(scenario: &str, algorithm: &'static str) -> Nodes {
+    let algorithm = if algorithm == "chain_raft" { "chain-raft" } else { algorithm };
     let mut nodes = Nodes::new(&format!("{}-{algorithm}", scenario.replace('_', "-")), algorithm, 3, "");
     nodes.configure_as_documented();
     nodes.boot_all();
