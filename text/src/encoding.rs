@@ -147,6 +147,11 @@ impl<'a> Input<'a> {
         Err(DecodeError::Malformed("a number has more than 64 bits"))
     }
 
+    /// Reads a count of changes.
+    pub(crate) fn count(&mut self) -> Result<u32, DecodeError> {
+        u32::try_from(self.number()?).map_err(|_| DecodeError::Malformed("a count of changes is too high"))
+    }
+
     pub(crate) fn signed(&mut self) -> Result<i64, DecodeError> {
         let number = self.number()?;
         Ok((number >> 1).cast_signed() ^ -(number & 1).cast_signed())

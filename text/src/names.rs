@@ -49,7 +49,7 @@ impl Text {
         // If an insertion at this index would get the same parent and side, the history can store just the
         // index.
         let follows = (current.parent, current.side) == (placed.parent, placed.side);
-        self.insert_placed(self.agent, placed, index as usize, follows, text, len);
+        self.in_session(|this| this.insert_placed(this.agent, placed, index as usize, follows, text, len));
         Ok(index as usize)
     }
 

@@ -16,8 +16,10 @@ impl Text {
     /// each at its place. All others are applied as they are. Discard `other` afterwards, and call this only
     /// once for it: a second call would repeat the edits.
     ///
-    /// The two histories part at their first difference. If the lost edit and the new one begin with the same
-    /// letters, those are there once.
+    /// The two histories part exactly where the id was reused, if both copies have the
+    /// [tags](Text::merge) of those changes. Otherwise they part at their first difference, and the letters
+    /// that are forgotten or that lead up to the difference in one run are in doubt. Such a letter stays if
+    /// either copy shows it, so deleted text may come back. Equal letters in earlier runs count as one.
     ///
     /// # Errors
     /// [`TextError::ReplicaUsedTwice`], if the reused id is this replica's own; [`TextError::Full`]. The text
@@ -26,8 +28,16 @@ impl Text {
         if self.replica() == other.replica() {
             return Err(TextError::ReplicaUsedTwice(self.replica()));
         }
-        let mut recovery =
-            Recovery { text: self.clone(), other, parted: BTreeMap::new(), renamed: BTreeMap::new() };
+
+        let mut parted = BTreeMap::new();
+        let mut doubtful = Vec::new();
+        for (_, agent) in other.order.agents.iter() {
+            let parting = self.parting_from(other, agent);
+            parted.extend(parting.at.map(|at| (agent, at)));
+            doubtful.extend(parting.doubtful);
+        }
+
+        let mut recovery = Recovery { text: self.clone(), other, parted, renamed: BTreeMap::new() };
         for entry in &other.history.entries {
             for offset in 0..entry.len {
                 if !recovery.keeps_its_id(entry, offset)? {
@@ -35,7 +45,15 @@ impl Text {
                 }
             }
         }
-        *self = recovery.text;
+        recovery.adopt_sessions();
+
+        let mut text = recovery.text;
+        for (name, letter) in doubtful {
+            if text.index_of(name).is_none() {
+                text.insert_after(name, &letter)?;
+            }
+        }
+        *self = text;
         Ok(())
     }
 }
@@ -53,25 +71,35 @@ struct Recovery<'a> {
 impl Recovery<'_> {
     /// Applies a change as it is, if that is possible. Returns whether the text now has it.
     fn keeps_its_id(&mut self, entry: &Entry, offset: u32) -> Result<bool, TextError> {
-        if self.parted.contains_key(&entry.agent) {
-            return Ok(false);
-        }
         let operation = self.other.operation_part(entry, offset, 1);
         let position = entry.after + offset;
 
-        let agent = self.text.order.agents.find(operation.replica);
-        let is_new = agent.is_none_or(|agent| self.text.history.known(agent) <= position);
-        let is_redone = |(author, count): &(u32, u32)| self.parted.get(author).is_some_and(|at| count > at);
-        let must_be_redone = is_new && entry.seen.iter().any(is_redone);
-        if !must_be_redone && self.text.apply(&operation).is_ok() {
-            return Ok(true);
+        if self.parted.get(&entry.agent).is_none_or(|at| position < *at) {
+            let agent = self.text.order.agents.find(operation.replica);
+            if agent.is_some_and(|agent| position < self.text.history.known(agent)) {
+                return Ok(true);
+            }
+            let is_redone =
+                |(author, count): &(u32, u32)| self.parted.get(author).is_some_and(|at| count > at);
+            if !entry.seen.iter().any(is_redone) && self.text.apply(&operation).is_ok() {
+                return Ok(true);
+            }
+            self.parted.insert(entry.agent, position);
         }
 
         if operation.replica == self.text.replica() {
             return Err(TextError::ReplicaUsedTwice(operation.replica));
         }
-        self.parted.insert(entry.agent, position);
         Ok(false)
+    }
+
+    /// Takes over the sessions of the changes that have kept their ids.
+    fn adopt_sessions(&mut self) {
+        for (author, theirs) in self.other.order.agents.iter() {
+            let Some(ours) = self.text.order.agents.find(author) else { continue };
+            let kept = self.parted.get(&theirs).copied().unwrap_or(self.other.history.known(theirs));
+            self.text.sessions.adopt(ours, self.other.sessions.of(theirs), kept);
+        }
     }
 
     /// Makes a change again, as an edit of the recovering replica.

@@ -1,8 +1,11 @@
 //! Saves and loads a text with its whole history.
 //!
 //! ```text
-//! 'T'  format  CRC-32  length  deflated: replicas, three columns, all text that was ever inserted
+//! 'T'  format  CRC-32  length  deflated: replicas, three columns, all text that was ever inserted  sessions
 //! ```
+//!
+//! The sessions of each replica follow the deflated part, where Synod 0.1.2 and earlier do not look. A file
+//! may lack them.
 //!
 //! Format 2 is for a text with forgotten characters. Its deflated part begins with the hashes of their
 //! authors' changes, which cannot be computed from the rest.
@@ -17,7 +20,7 @@ use std::{
     io::{Read, Write},
 };
 
-use flate2::{Compression, read::DeflateDecoder, write::DeflateEncoder};
+use flate2::{Compression, bufread::DeflateDecoder, write::DeflateEncoder};
 use synod_vector_clock::ProcessId;
 
 use crate::{
@@ -25,6 +28,7 @@ use crate::{
     encoding::{Input, open, seal, write_number, write_operation, write_signed},
     history::{Entry, Run},
     inserted::split_chars,
+    sessions::{read_sessions, write_sessions},
     sync::{read_hashes, write_hashes},
 };
 
@@ -35,6 +39,8 @@ const WITH_HASHES: u8 = 2;
 impl Text {
     /// Serializes the text with its whole history. That includes all deleted text, except what this copy has
     /// [forgotten](Text::save_without_deleted).
+    ///
+    /// The file has a random tag for each session of editing, so the same edits do not give the same bytes.
     pub fn save(&self) -> Vec<u8> {
         self.save_with(self.history.inserted.as_str(), &[])
     }
@@ -44,6 +50,9 @@ impl Text {
     ///
     /// * A peer that never had those characters gets U+FFFF for each, and their deletion from the same
     ///   [`since`](Text::since) or [`news_for`](Text::news_for).
+    /// * A reused replica id can go unnoticed among forgotten characters that came through
+    ///   [`apply`](Text::apply), and then costs text: see [`merge`](Text::merge). A new id at each start
+    ///   rules that out.
     /// * Synod 0.1.2 and earlier refuse the file with [`DecodeError::Newer`].
     /// * This is no secure erasure. The file has the lengths of deleted text, and a 64-bit hash of each
     ///   author's changes, against which someone can test guesses of a short secret.
@@ -85,7 +94,12 @@ impl Text {
         write_number(&mut deflated, out.len() as u64);
         let mut deflate = DeflateEncoder::new(deflated, Compression::default());
         let deflated = deflate.write_all(&out).and_then(|()| deflate.finish());
-        seal(TEXT, format, &deflated.expect("a vector takes all bytes"))
+        let mut content = deflated.expect("a vector takes all bytes");
+
+        for agent in &writer.agents {
+            write_sessions(&mut content, self.sessions.of(*agent));
+        }
+        seal(TEXT, format, &content)
     }
 
     /// Loads a saved text. `replica` is a new number, or that of the copy which saved the text, if it did
@@ -103,7 +117,8 @@ impl Text {
             return Err(DecodeError::Malformed("its stated length is impossible"));
         }
         let mut content = Vec::with_capacity(len as usize);
-        let read = DeflateDecoder::new(input.0).take(len + 1).read_to_end(&mut content);
+        let mut after_deflated = input;
+        let read = DeflateDecoder::new(&mut after_deflated.0).take(len + 1).read_to_end(&mut content);
         if read.is_err() || content.len() as u64 != len {
             return Err(DecodeError::Malformed("its compressed data is invalid"));
         }
@@ -123,9 +138,16 @@ impl Text {
         let named = column()?;
         let rest = input.text(input.0.len() as u64)?;
         let mut text = Text::new(replica);
-        HistoryReader { processes, runs, indexes, named, rest, agent: 0, expected: 0 }.read(&mut text)?;
+        HistoryReader { processes: &processes, runs, indexes, named, rest, agent: 0, expected: 0 }
+            .read(&mut text)?;
         for hash in hashes {
             text.learn(hash);
+        }
+
+        if !after_deflated.0.is_empty() {
+            for process in processes {
+                text.adopt_sessions(process, &read_sessions(&mut after_deflated)?);
+            }
         }
         Ok(text)
     }
@@ -208,7 +230,7 @@ fn next_index(kind: Kind, index: u32, len: u32) -> u32 {
 }
 
 struct HistoryReader<'a> {
-    processes: Vec<ProcessId>,
+    processes: &'a [ProcessId],
     runs: Input<'a>,
     indexes: Input<'a>,
     named: Input<'a>,

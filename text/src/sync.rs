@@ -1,9 +1,10 @@
 //! Synchronisation that notices a reused replica id.
 //!
 //! A version only counts changes, so two copies with different changes under one id look alike. Here the
-//! answer also has a hash of the changes that both copies should have. If forgotten text keeps either side
-//! from computing that hash, the answer has those changes themselves, and the receiver compares them.
-use std::collections::{BTreeMap, BTreeSet};
+//! answer also has a hash of the changes that both copies should have, and the session of the last of them.
+//! If forgotten text keeps either side from computing the hash, the answer has the shared changes that no
+//! session vouches for, and the receiver compares them.
+use std::{collections::BTreeMap, ops::Range};
 
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::ProcessId;
@@ -11,6 +12,7 @@ use synod_vector_clock::ProcessId;
 use crate::{
     DecodeError, Edit, Operation, Text, TextError,
     encoding::{Input, open, seal, write_number, write_operations},
+    sessions::{Agreement, Session, read_sessions, write_sessions},
 };
 
 const SUMMARY: u8 = b'S';
@@ -26,12 +28,16 @@ pub struct Summary {
 }
 
 /// The changes of one author that a copy has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Held {
     count: u32,
     /// The length of the shortest prefix whose hash the copy knows, if it knows any.
     hashed_from: Option<u32>,
+    /// The changes whose sessions the copy knows.
+    tagged: Range<u32>,
 }
+
+const NOTHING_HELD: Held = Held { count: 0, hashed_from: Some(0), tagged: 0..0 };
 
 /// The changes that a copy lacks, with hashes of those that it has. [`Text::merge`] checks and applies them.
 ///
@@ -40,6 +46,7 @@ struct Held {
 #[non_exhaustive]
 pub struct News {
     hashes: Vec<PrefixHash>,
+    sessions: Vec<(ProcessId, Vec<Session>)>,
     operations: Vec<Operation>,
 }
 
@@ -55,8 +62,11 @@ pub(crate) struct PrefixHash {
 impl Text {
     /// Returns the request for another copy's [news](Text::news_for).
     pub fn summary(&self) -> Summary {
-        let held =
-            |agent| Held { count: self.history.known(agent), hashed_from: self.hashes.known_from(agent) };
+        let held = |agent| Held {
+            count: self.history.known(agent),
+            hashed_from: self.hashes.known_from(agent),
+            tagged: self.sessions.tagged(agent),
+        };
         let authors = self.order.agents.iter().map(|(process, agent)| (process, held(agent)));
         Summary { authors: authors.filter(|(_, held)| held.count > 0).collect() }
     }
@@ -64,36 +74,54 @@ impl Text {
     /// Returns what the copy with this summary lacks, like [`since`](Text::since), and the means to check
     /// that the two copies agree on all the rest.
     ///
-    /// That takes a hash for each author. If one copy has [forgotten](Text::save_without_deleted) a character
-    /// that the other has not received yet, it takes all changes by the author of that character.
+    /// That takes a hash and a session's tag for each author. If one copy has
+    /// [forgotten](Text::save_without_deleted) a character that the other has not received yet, it also takes
+    /// the changes of its author that either copy got only through [`apply`](Text::apply).
     pub fn news_for(&self, summary: &Summary) -> News {
-        let theirs: BTreeMap<ProcessId, Held> = summary.authors.iter().copied().collect();
+        let theirs: BTreeMap<ProcessId, Held> = summary.authors.iter().cloned().collect();
         let mut hashes = Vec::new();
+        let mut sessions = Vec::new();
         let mut entries = Vec::new();
         for (process, agent) in self.order.agents.iter() {
             let count = self.history.known(agent);
-            let held = theirs.get(&process).copied().unwrap_or(Held { count: 0, hashed_from: Some(0) });
+            let held = theirs.get(&process).unwrap_or(&NOTHING_HELD);
             let shared = count.min(held.count);
+
+            let tagged = self.sessions.tagged(agent);
+            let tagged_in_both = tagged.start.max(held.tagged.start)..tagged.end.min(held.tagged.end);
+            let vouched_for = if tagged_in_both.is_empty() { 0 } else { tagged_in_both.end };
+            if !tagged.is_empty() {
+                sessions.push((process, self.sessions.reaching(agent, tagged_in_both.end).to_vec()));
+            }
 
             let they_can_check = held.hashed_from.is_some_and(|from| from <= shared);
             let shared_hash = if they_can_check { self.prefix_hash(agent, shared) } else { None };
             let (skipped, hash) = match shared_hash {
                 Some(hash) => (shared, Some(hash)),
-                // The hash of all changes spares the receiver this comparison the next time.
-                None => (0, self.prefix_hash(agent, count)),
+                // The receiver cannot compute the hash of all changes, and needs it for later comparisons.
+                None => (vouched_for, self.prefix_hash(agent, count)),
             };
             hashes.extend(hash.filter(|hash| hash.count > 0));
             entries.extend(self.history.entries_beyond(agent, skipped).iter().map(|entry| (*entry, skipped)));
         }
         entries.sort_unstable();
-        News { hashes, operations: self.operations(entries) }
+        News { hashes, sessions, operations: self.operations(entries) }
     }
 
     /// Checks that the sender and this copy have the same changes under the same ids, and then applies the
     /// new ones. Duplicates change nothing.
     ///
-    /// One difference cannot be detected: that in the content of characters which a copy has
-    /// [forgotten](Text::save_without_deleted). These are then deleted in both copies, which become equal.
+    /// Each `Text` value tags its edits at random, and files and news carry the tags. So a reused id is
+    /// noticed even if the edits are equal or [forgotten](Text::save_without_deleted).
+    ///
+    /// # What cannot be detected
+    /// Changes have no tag in a copy that got them only through [`apply`](Text::apply), or from a file that
+    /// Synod 0.1.2 or earlier wrote. Tags also prove nothing if a process is restored with its memory. A
+    /// reused id then goes unnoticed if the lost and the new changes have the same places, and their letters
+    /// are equal or forgotten. Deleting the one letter deletes the other too, so **text can be lost**. After
+    /// a restore of memory, forgotten text can also hide other differences, and the copies stay different.
+    ///
+    /// To rule this out, load the text under a new id at each start, and after each restore of memory.
     ///
     /// # Errors
     /// [`TextError::ReplicaUsedTwice`], if a copy has continued from an older state, or two share an id. The
@@ -115,6 +143,15 @@ impl Text {
     }
 
     fn merge_and_note(&mut self, news: &News, mut edits: Option<&mut Vec<Edit>>) -> Result<(), TextError> {
+        let mut vouched_for = BTreeMap::new();
+        for (author, theirs) in &news.sessions {
+            let Some(agent) = self.order.agents.find(*author) else { continue };
+            let Agreement { equal_until, differs_at } = self.sessions.compare(agent, theirs);
+            if differs_at.is_some() {
+                return Err(TextError::ReplicaUsedTwice(*author));
+            }
+            vouched_for.insert(*author, u64::from(equal_until));
+        }
         for theirs in &news.hashes {
             let agent = self.order.agents.find(theirs.author);
             let ours = agent.and_then(|agent| self.hash_of(agent, theirs.count));
@@ -130,13 +167,29 @@ impl Text {
             self.execute(operation, edits.as_deref_mut())?;
         }
 
-        // A hash is adopted only if all changes behind it have just been compared.
-        let from_the_start = news.operations.iter().filter(|operation| operation.after == 0);
-        let compared: BTreeSet<ProcessId> = from_the_start.map(|operation| operation.replica).collect();
-        for hash in news.hashes.iter().filter(|hash| compared.contains(&hash.author)) {
-            self.learn(*hash);
+        for (author, theirs) in &news.sessions {
+            self.adopt_sessions(*author, theirs);
+        }
+
+        // A hash is adopted only if each change behind it was just compared, or a session vouches for it.
+        let mut first_sent = BTreeMap::new();
+        for operation in &news.operations {
+            first_sent.entry(operation.replica).or_insert(operation.after);
+        }
+        for hash in &news.hashes {
+            let skipped = first_sent.get(&hash.author).copied().unwrap_or(hash.count.into());
+            if skipped <= vouched_for.get(&hash.author).copied().unwrap_or(0) {
+                self.learn(*hash);
+            }
         }
         Ok(())
+    }
+
+    /// Adopts the sessions of the changes that this copy has of an author.
+    pub(crate) fn adopt_sessions(&mut self, author: ProcessId, theirs: &[Session]) {
+        if let Some(agent) = self.order.agents.find(author) {
+            self.sessions.adopt(agent, theirs, self.history.known(agent));
+        }
     }
 
     pub(crate) fn prefix_hash(&self, agent: u32, count: u32) -> Option<PrefixHash> {
@@ -163,9 +216,10 @@ impl Summary {
         let mut out = Vec::new();
         for (author, held) in &self.authors {
             write_number(&mut out, author.0);
-            write_number(&mut out, u64::from(held.count) << 1 | u64::from(held.hashed_from.is_some()));
-            if let Some(from) = held.hashed_from {
-                write_number(&mut out, from.into());
+            // Zero stands for a copy that knows no hash.
+            let hashed_from = held.hashed_from.map_or(0, |from| from.saturating_add(1));
+            for number in [held.count, hashed_from, held.tagged.start, held.tagged.end] {
+                write_number(&mut out, number.into());
             }
         }
         seal(SUMMARY, 1, &out)
@@ -178,9 +232,10 @@ impl Summary {
         let mut authors = Vec::new();
         while !input.0.is_empty() {
             let author = ProcessId(input.number()?);
-            let header = input.number()?;
-            let hashed_from = if header & 1 == 1 { Some(as_count(input.number()?)?) } else { None };
-            authors.push((author, Held { count: as_count(header >> 1)?, hashed_from }));
+            let count = input.count()?;
+            let hashed_from = input.count()?.checked_sub(1);
+            let tagged = input.count()?..input.count()?;
+            authors.push((author, Held { count, hashed_from, tagged }));
         }
         Ok(Summary { authors })
     }
@@ -196,6 +251,11 @@ impl News {
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut out = Vec::new();
         write_hashes(&mut out, &self.hashes);
+        write_number(&mut out, self.sessions.len() as u64);
+        for (author, sessions) in &self.sessions {
+            write_number(&mut out, author.0);
+            write_sessions(&mut out, sessions);
+        }
         write_operations(&mut out, &self.operations);
         seal(NEWS, 1, &out)
     }
@@ -204,7 +264,12 @@ impl News {
     /// Fails if [`to_bytes`](News::to_bytes) did not write the bytes.
     pub fn from_bytes(bytes: &[u8]) -> Result<News, DecodeError> {
         let (_, mut input) = open(NEWS, 1, bytes)?;
-        Ok(News { hashes: read_hashes(&mut input)?, operations: input.operations()? })
+        let hashes = read_hashes(&mut input)?;
+        let mut sessions = Vec::new();
+        for _ in 0..input.number()? {
+            sessions.push((ProcessId(input.number()?), read_sessions(&mut input)?));
+        }
+        Ok(News { hashes, sessions, operations: input.operations()? })
     }
 }
 
@@ -221,11 +286,7 @@ pub(crate) fn read_hashes(input: &mut Input<'_>) -> Result<Vec<PrefixHash>, Deco
     let mut hashes = Vec::new();
     for _ in 0..input.number()? {
         let author = ProcessId(input.number()?);
-        hashes.push(PrefixHash { author, count: as_count(input.number()?)?, hash: input.number()? });
+        hashes.push(PrefixHash { author, count: input.count()?, hash: input.number()? });
     }
     Ok(hashes)
-}
-
-fn as_count(number: u64) -> Result<u32, DecodeError> {
-    u32::try_from(number).map_err(|_| DecodeError::Malformed("a count of changes is too high"))
 }

@@ -11,6 +11,7 @@ use crate::{
     history::{Entry, History, Run},
     inserted::split_chars,
     order::{Order, Placed, ROOT},
+    sessions::Sessions,
     span::Id,
     spans::Position,
 };
@@ -28,6 +29,7 @@ pub struct Text {
     /// The changes, as runs.
     pub(crate) history: History,
     pub(crate) hashes: Hashes,
+    pub(crate) sessions: Sessions,
     /// The visible text.
     content: Content,
     /// The author, the end index and the end position of the last change, if that was an insertion by index.
@@ -47,6 +49,7 @@ impl Text {
             order,
             history: History::default(),
             hashes: Hashes::default(),
+            sessions: Sessions::default(),
             content: Content::default(),
             typing: None,
         }
@@ -84,13 +87,21 @@ impl Text {
     /// # Errors
     /// [`TextError::PastEnd`], [`TextError::Full`]
     pub fn insert(&mut self, index: usize, text: &str) -> Result<(), TextError> {
-        self.insert_by(self.agent, index, text)
+        self.in_session(|this| this.insert_by(this.agent, index, text))
     }
 
     /// # Errors
     /// [`TextError::PastEnd`], [`TextError::Full`]
     pub fn delete(&mut self, range: Range<usize>) -> Result<(), TextError> {
-        self.delete_by(self.agent, range)
+        self.in_session(|this| this.delete_by(this.agent, range))
+    }
+
+    /// Makes an edit of this replica, and adds its changes to the current session.
+    pub(crate) fn in_session<T>(&mut self, edit: impl FnOnce(&mut Text) -> T) -> T {
+        let before = self.history.known(self.agent);
+        let result = edit(self);
+        self.sessions.note_edit(self.agent, before..self.history.known(self.agent));
+        result
     }
 
     /// Inserts a text as a replica that knew exactly what is known here.
@@ -190,7 +201,7 @@ impl Text {
         let len = self.check_room(after, 1)?;
         let seen = self.history.seen_by_next(agent);
         let entry = Entry { agent, after, len, run, text: self.history.inserted.len(), index: None, seen };
-        self.carry_out(entry, text, self.replica, None)
+        self.in_session(|this| this.carry_out(entry, text, this.replica, None))
     }
 
     /// Adds a change to the history, and to the hash of its author.

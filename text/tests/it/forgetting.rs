@@ -9,7 +9,7 @@ use synod_text::{ProcessId, Text};
 use crate::{
     all, copy_of, forgetful_copy_of, merge_from,
     model::{REPLICAS, Step, Trial, steps},
-    sync_from, text_with,
+    sync_from, text_with, untagged_copy_of,
 };
 
 /// Yrs 0.28 saves the same edits in 2,025 bytes.
@@ -69,15 +69,33 @@ fn placeholders_and_the_real_text_may_come_in_any_order() {
 }
 
 #[test]
-fn old_changes_are_compared_only_once() {
+fn a_forgotten_typo_does_not_make_the_news_longer() {
+    let (mut text, _) = with_deleted_secret();
+    let mut peer = Text::new(ProcessId(2));
+    for _ in 0..3 {
+        text.insert(0, "ab").unwrap();
+        text.delete(1..2).unwrap();
+        text = forgetful_copy_of(&text, 1);
+        let lacking = text.since(&peer.version());
+        assert_eq!(merge_from(&mut peer, &text).unwrap().operations(), lacking);
+    }
+}
+
+#[test]
+fn changes_without_a_session_are_compared_only_once() {
     let (text, behind) = with_deleted_secret();
     let small = copy_of(&forgetful_copy_of(&text, 3), 4);
-    // This copy gets placeholders without a hash.
-    let mut unchecked = behind.clone();
-    sync_from(&mut unchecked, &small);
+    // This copy gets placeholders without a hash, and has sessions only for what came before them.
+    let mut partly_tagged = behind.clone();
+    sync_from(&mut partly_tagged, &small);
 
-    for mut peer in [behind, unchecked] {
-        assert_eq!(merge_from(&mut peer, &small).unwrap().operations(), all(&small));
+    let cases = [
+        (untagged_copy_of(&behind, 5), all(&small)),
+        (untagged_copy_of(&small, 5), all(&small)),
+        (partly_tagged, small.since(&behind.version())),
+    ];
+    for (mut peer, compared) in cases {
+        assert_eq!(merge_from(&mut peer, &small).unwrap().operations(), compared);
         assert_eq!(peer.to_string(), "pin is gone");
         assert_eq!(merge_from(&mut peer, &small).unwrap().operations(), []);
         assert_eq!(merge_from(&mut peer, &text).unwrap().operations(), []);

@@ -28,6 +28,13 @@ fn sync_from(text: &mut Text, other: &Text) {
     other.since(&text.version()).iter().for_each(|it| text.apply(it).expect("causes came first"));
 }
 
+/// Returns a copy that has got all changes as operations, and so knows none of their sessions.
+fn untagged_copy_of(text: &Text, replica: u64) -> Text {
+    let mut copy = Text::new(ProcessId(replica));
+    sync_from(&mut copy, text);
+    copy
+}
+
 /// Saves the text without what was deleted, and loads it as this replica.
 fn forgetful_copy_of(text: &Text, replica: u64) -> Text {
     Text::load(ProcessId(replica), &text.save_without_deleted()).expect("it was just saved")

@@ -18,9 +18,12 @@ const MESSAGE: &str = "\
 const SMALL_TEXT: &str = "\
     5402c9534b457375873b0e45401846ff6fe6dedbcc4546215e095aad5dd805a29bc21244a2b10395ce169436611fb41aaf05383939c901acbd9b9673\
     6fc7031cac7e08b52ab60d88c46042fcf1a12f49df01e914c0e4e449727eeebd9c240318619de752dd7933dc86bec9944a8b3c8b2e";
-const SUMMARY: &str = "5301efd037c7012d0c0213008080808080200700";
+const SUMMARY: &str = "53010e50ba5b01160d0000020901000080808080802003010000";
 const NEWS: &str =
-    "4e01c6338f15030116f98ab7d4fff985a6fe0102098c9df8bbf9ff8df79d0180808080802003e1e5c7f0a5cfbb94be01";
+    "4e013b0710a0030116f98ab7d4fff985a6fe0102098c9df8bbf9ff8df79d0180808080802003e1e5c7f0a5cfbb94be0100";
+/// One replica typed "Pay " and "100" in two sessions, and the answer to its own summary.
+const TAGGED_TEXT: &str = "540128458ec10e636464b46064600848ac543034300000020004c67caf810359650458";
+const TAGGED_NEWS: &str = "4e013780943801010789aac7a3c5c19b912d010101040359650458";
 const EXPECTED_TEXT: &str = "J!elabcall 🙂";
 
 fn bytes(digits: &str) -> Vec<u8> {
@@ -52,4 +55,11 @@ fn a_text_without_deleted_characters_opens_with_the_hashes_of_the_whole() {
     for text in [&small, &whole] {
         assert_eq!(text.news_for(&small.summary()).to_bytes(), bytes(NEWS));
     }
+}
+
+#[test]
+fn a_text_opens_with_its_sessions() {
+    let text = Text::load(ProcessId(9), &bytes(TAGGED_TEXT)).expect("it was saved");
+    assert_eq!(text.to_string(), "Pay 100");
+    assert_eq!(text.news_for(&text.summary()).to_bytes(), bytes(TAGGED_NEWS));
 }
