@@ -207,7 +207,7 @@ pub enum CrdtMessage<T> {
         up_to: u64,
     },
     /// Updates, each with a version vector of those that come before it.
-    Updates(#[serde(deserialize_with = "crate::deserialize_strictly")] Vec<CausalMessage<T>>),
+    Updates(#[serde(deserialize_with = "crate::strict::deserialize_each_strictly")] Vec<CausalMessage<T>>),
     /// The sender has these updates. This acknowledgement is cumulative, and belongs to no particular
     /// request. It is sent after the updates are durable, so a delayed copy is still valid as long as no disk
     /// is lost.

@@ -7,6 +7,7 @@ mod dialogues;
 mod discarded_delta_warns;
 mod large;
 mod laws;
+mod new_fields;
 mod news;
 mod on_trial;
 mod pantry;

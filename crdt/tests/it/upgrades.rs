@@ -50,7 +50,7 @@ fn untagged_and_tagged() -> [Tasks<NewTask>; 2] {
 fn an_old_program_refuses_a_new_field_with_data() {
     let [_, tagged] = untagged_and_tagged();
     let error = read_as::<Tasks<OldTask>>(&tagged).expect_err("the tag would read as removed");
-    assert_snapshot!(error, @"unknown field `tags` holds data that this version of the program would lose at line 1 column 106");
+    assert_snapshot!(error, @"unknown field `tags` holds data that this version of the program would lose at line 1 column 136");
 }
 
 #[test]

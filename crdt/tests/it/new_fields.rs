@@ -1,0 +1,144 @@
+//! A new program adds a field. An old one refuses the document, or its copy is equal after its upgrade.
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Debug,
+};
+
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::json;
+use synod_crdt::{
+    AddWinsSet, Causal, CrdtError, Dot, DotCounter, DotSequence, DotStore, Fugue, GCounter, LastWrite,
+    LastWriterWins, MovableTree, MultiValueRegister, ObservedRemoveMap, PnCounter, RemoveWinsSet,
+    TwoPhaseSet, deserialize_strictly,
+};
+
+use crate::ANNA;
+
+/// Returns whether a program with the type `Old` accepts the document. It must then lose nothing.
+#[track_caller]
+fn is_accepted<Old: Stored, New: Stored + Debug + PartialEq>(new: &New) -> bool {
+    let json = serde_json::to_string(new).expect("plain data");
+    let old: Old = match deserialize_strictly(&mut serde_json::Deserializer::from_str(&json)) {
+        Ok(old) => old,
+        Err(error) => {
+            assert!(error.to_string().contains("unknown field `added`"), "{error}");
+            return false;
+        }
+    };
+
+    let saved = serde_json::to_string(&old).expect("plain data");
+    assert_eq!(&serde_json::from_str::<New>(&saved).expect("the new field has a default"), new);
+    true
+}
+
+trait Stored: Serialize + DeserializeOwned {}
+impl<T: Serialize + DeserializeOwned> Stored for T {}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Old {}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct New<F: Default> {
+    #[serde(default)]
+    added: F,
+}
+
+fn causal<S: DotStore>(change: impl FnOnce(&S, Dot) -> Causal<S>) -> Result<Causal<S>, CrdtError> {
+    Causal::default().update(ANNA, change)
+}
+
+/// Stores a value with the new field in each type, and checks the old program's verdict.
+fn check_value<F: Stored + Clone + Debug + Default + Ord>(added: F, passes: bool) -> Result<(), CrdtError> {
+    type Map<K, V> = Causal<ObservedRemoveMap<K, V>>;
+    let value = || New { added: added.clone() };
+
+    let register = causal(|register: &MultiValueRegister<_>, dot| register.write(value(), dot))?;
+    let add_wins = causal(|set: &AddWinsSet<_>, dot| set.add(value(), dot))?;
+    let remove_wins = causal(|set: &RemoveWinsSet<_>, dot| set.add(value(), dot))?;
+    let list = causal(|list: &DotSequence<_>, dot| list.insert_all(0, [value()], dot))?;
+    let keys: Map<_, DotCounter> =
+        causal(|map: &ObservedRemoveMap<_, DotCounter>, dot| map.update(value(), |votes| votes.add(1, dot)))?;
+    let values: Map<u8, LastWrite<_>> = causal(|map: &ObservedRemoveMap<_, LastWrite<_>>, dot| {
+        map.update(7, |register| register.write(value(), dot))
+    })?;
+
+    let verdicts = [
+        is_accepted::<Causal<MultiValueRegister<Old>>, _>(&register),
+        is_accepted::<Causal<AddWinsSet<Old>>, _>(&add_wins),
+        is_accepted::<Causal<RemoveWinsSet<Old>>, _>(&remove_wins),
+        is_accepted::<Causal<DotSequence<Old>>, _>(&list),
+        is_accepted::<Map<Old, DotCounter>, _>(&keys),
+        is_accepted::<Map<u8, LastWrite<Old>>, _>(&values),
+        is_accepted::<LastWriterWins<Old>, _>(&LastWriterWins::default().write(ANNA, value())?),
+        is_accepted::<Fugue<Old>, _>(&Fugue::default().insert(ANNA, 0, value())?),
+        is_accepted::<MovableTree<u8, Old>, _>(&MovableTree::default().put(ANNA, 1, 0, value())?),
+        is_accepted::<TwoPhaseSet<Old>, _>(&TwoPhaseSet::default().add(value())),
+        is_accepted::<BTreeSet<Old>, _>(&BTreeSet::from([value()])),
+    ];
+    assert_eq!(verdicts, [passes; 11], "{added:?}");
+    Ok(())
+}
+
+#[test]
+fn a_new_field_of_a_stored_value_passes_only_as_null() -> Result<(), CrdtError> {
+    #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    enum Repeat {
+        Weekly { until: Option<u8> },
+    }
+
+    check_value(BTreeMap::from([(String::from("todo"), Vec::<u8>::new())]), false)?;
+    check_value(Some(Repeat::Weekly { until: None }), false)?;
+    for (list, passes) in [(None, true), (Some(vec![]), false), (Some(vec![1_u8]), false)] {
+        check_value(list, passes)?;
+    }
+    Ok(())
+}
+
+#[test]
+fn a_new_crdt_passes_until_its_first_update() {
+    fn passes<F: Stored + Debug + Default + PartialEq>(added: F) -> bool {
+        is_accepted::<Old, _>(&New { added })
+    }
+
+    assert!(passes(GCounter::default()));
+    assert!(passes(PnCounter::default()));
+    assert!(passes(LastWriterWins::<u8>::default()));
+    assert!(passes(Fugue::<u8>::default()));
+    assert!(passes(MovableTree::<u8, u8>::default()));
+    assert!(passes(TwoPhaseSet::<u8>::default()));
+    assert!(passes(Causal::<RemoveWinsSet<u8>>::default()));
+
+    // These sets have no dots, so an empty element is all their data.
+    assert!(!passes(BTreeSet::from([Vec::<u8>::new()])));
+    assert!(!passes(TwoPhaseSet::default().add(None::<u8>)));
+}
+
+#[test]
+fn a_struct_in_nested_maps_may_get_an_empty_crdt() {
+    #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+    struct Task {
+        votes: DotCounter,
+    }
+    synod_crdt::dot_store!(Task { votes });
+
+    let task = json!({"votes": [], "added": {"owner": [], "done": []}});
+    let store = json!([[1, [[2, task], [3, task]]]]);
+    let state = json!({"store": store, "context": {"up_to": [], "beyond": []}});
+    deserialize_strictly::<Causal<ObservedRemoveMap<u8, ObservedRemoveMap<u8, Task>>>, _>(state)
+        .expect("nothing is lost");
+}
+
+/// The README gives this remedy.
+#[test]
+fn a_tagged_enum_can_deny_unknown_fields() -> Result<(), CrdtError> {
+    #[derive(Clone, PartialEq, Serialize, Deserialize)]
+    #[serde(tag = "type", deny_unknown_fields)]
+    enum Block {
+        Text {},
+    }
+
+    let block = json!({"type": "Text", "added": "red"});
+    let register = causal(|register: &MultiValueRegister<_>, dot| register.write(block, dot))?;
+    assert!(!is_accepted::<Causal<MultiValueRegister<Block>>, _>(&register));
+    Ok(())
+}
