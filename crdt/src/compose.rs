@@ -86,6 +86,11 @@ macro_rules! dot_store {
 /// Serde drops a field that an older program does not know. Read the struct with
 /// [`deserialize_strictly`](crate::deserialize_strictly), which refuses such input.
 ///
+/// A [`DocumentVersion`](crate::DocumentVersion) calls each field by the name under which serde saves it, so
+/// `#[serde(rename = "…")]` keeps two programs in step. For that, the `where` of a generic struct must make
+/// it `Serialize`. Otherwise, and with serde's `with` or `flatten`, the version has the Rust name of a field.
+/// Never give such a name to another field, or `delta_since` leaves out updates.
+///
 /// ```
 /// use synod_crdt::{Fugue, Lattice, PnCounter, ProcessId, lattice};
 ///
@@ -139,13 +144,19 @@ macro_rules! __deltas_by_fields {
             Self { $($field: $crate::Lattice::new_part_of(&self.$field, &other.$field)),+ }
         }
         fn document_version(&self) -> $crate::DocumentVersion {
-            $crate::DocumentVersion::of_fields([
-                $((::core::stringify!($field), $crate::Lattice::document_version(&self.$field))),+
-            ])
+            let names = $crate::__private::Struct(self).saved_names();
+            $crate::DocumentVersion::of_fields([$((
+                names.of(&self.$field, ::core::stringify!($field)),
+                $crate::Lattice::document_version(&self.$field),
+            )),+])
         }
         fn delta_since(&self, version: &$crate::DocumentVersion) -> Self {
+            let names = $crate::__private::Struct(self).saved_names();
             Self {$(
-                $field: $crate::Lattice::delta_since(&self.$field, version.field(::core::stringify!($field)))
+                $field: $crate::Lattice::delta_since(
+                    &self.$field,
+                    version.field(&names.of(&self.$field, ::core::stringify!($field))),
+                )
             ),+}
         }
     };
@@ -170,6 +181,7 @@ macro_rules! __default_by_fields {
 pub mod __private {
     pub use alloc::vec::Vec;
 
+    pub use crate::saved_names::Struct;
     use crate::{Dot, DotStore};
 
     /// Appends the other lists to the first, so that a struct with one field copies nothing.

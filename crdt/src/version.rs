@@ -21,7 +21,8 @@ pub struct DocumentVersion {
     pub(crate) seen: Runs,
     /// The seen updates whose data is gone.
     pub(crate) removed: Runs,
-    /// The fields of a struct go by name, so that programs with different fields understand each other.
+    /// The fields of a struct go by their saved names, so that programs with different fields understand
+    /// each other.
     fields: BTreeMap<String, DocumentVersion>,
 }
 
@@ -37,9 +38,8 @@ impl DocumentVersion {
 
     /// Returns the version of a struct with these fields.
     #[doc(hidden)]
-    pub fn of_fields(fields: impl IntoIterator<Item = (&'static str, DocumentVersion)>) -> DocumentVersion {
-        let fields = fields.into_iter().map(|(name, version)| (name.into(), version)).collect();
-        DocumentVersion { fields, ..DocumentVersion::default() }
+    pub fn of_fields(fields: impl IntoIterator<Item = (String, DocumentVersion)>) -> DocumentVersion {
+        DocumentVersion { fields: fields.into_iter().collect(), ..DocumentVersion::default() }
     }
 
     /// Returns the version of a field. A peer that does not know the field has nothing of it.

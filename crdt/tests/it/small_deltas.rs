@@ -119,7 +119,7 @@ fn a_context_alone_gets_the_new_additions_and_all_removals() -> Result<(), CrdtE
 
 #[test]
 fn a_peer_that_does_not_know_a_field_gets_all_of_it() -> Result<(), CrdtError> {
-    #[derive(Clone, PartialEq, Eq)]
+    #[derive(Clone, PartialEq, Eq, Serialize)]
     struct OldNote {
         text: Fugue<char>,
     }
