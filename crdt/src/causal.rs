@@ -194,6 +194,40 @@ impl<S: DotStore> Causal<S> {
         })
     }
 
+    /// Converts a state or a delta to another type of store, such as a struct with one more field. Returns
+    /// `None` if the conversion drops or adds an update, since each replica would take a dropped one for
+    /// removed.
+    ///
+    /// ```
+    /// use synod_crdt::{Causal, DotCounter, EnableWinsFlag, ObservedRemoveMap, ProcessId, dot_store};
+    ///
+    /// #[derive(Clone, PartialEq, Eq)]
+    /// struct Task {
+    ///     votes: DotCounter,
+    ///     done: EnableWinsFlag,
+    /// }
+    /// dot_store!(Task { votes, done });
+    ///
+    /// let mut old: Causal<ObservedRemoveMap<u64, DotCounter>> = Causal::default();
+    /// old.update(ProcessId(1), |tasks, dot| tasks.update(7, |votes| votes.add(1, dot)))?;
+    ///
+    /// let new: Causal<ObservedRemoveMap<u64, Task>> = old
+    ///     .convert(|tasks| tasks.map_values(|votes| Task { votes, ..Task::default() }))
+    ///     .expect("the votes are kept");
+    /// assert!(new.read().get(&7).is_some_and(|task| task.votes.value() == 1));
+    /// # Ok::<(), synod_crdt::CrdtError>(())
+    /// ```
+    #[must_use = "this returns the converted state"]
+    pub fn convert<T: DotStore>(self, conversion: impl FnOnce(S) -> T) -> Option<Causal<T>> {
+        let mut before = self.store.dots();
+        let converted = self.within(conversion);
+        let mut after = converted.store.dots();
+
+        before.sort_unstable();
+        after.sort_unstable();
+        (before == after).then_some(converted)
+    }
+
     /// Turns the delta of a store into that of an outer store which contains it.
     pub(crate) fn within<T: DotStore>(self, outer: impl FnOnce(S) -> T) -> Causal<T> {
         Causal { store: outer(self.store), context: self.context }

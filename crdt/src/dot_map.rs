@@ -201,6 +201,19 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
 }
 
 impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
+    /// Converts each store, and leaves out those that become empty.
+    pub(crate) fn map_stores<T: DotStore>(mut self, mut conversion: impl FnMut(S) -> T) -> DotMap<K, T> {
+        let mut map = DotMap::default();
+        for (key, position) in self.positions {
+            let converted = self.stores[position as usize].take().map(&mut conversion);
+            if let Some(store) = converted.filter(|store| !store.is_empty()) {
+                map.put(key, store);
+            }
+        }
+        map.build_index();
+        map
+    }
+
     /// Joins each store of `other` into the store of the same key, and returns the positions of these.
     fn join_keys_of(
         &mut self,

@@ -71,6 +71,15 @@ impl<K: Clone + Ord, V: MapValue> ObservedRemoveMap<K, V> {
         Causal::delta(Self::default(), self.dots())
     }
 
+    /// Converts each value, including those that read as empty. Call it inside [`Causal::convert`].
+    #[must_use = "this returns the converted map"]
+    pub fn map_values<W: MapValue>(
+        self,
+        conversion: impl FnMut(V::Store) -> W::Store,
+    ) -> ObservedRemoveMap<K, W> {
+        ObservedRemoveMap(self.0.map_stores(conversion))
+    }
+
     /// Returns the value under a key, or `None` if it is absent or reads like a new, empty value.
     pub fn get(&self, key: &K) -> Option<&V::Store> {
         self.0.get(key).filter(|value| !value.reads_as_new())

@@ -1,10 +1,10 @@
 //! Two versions of a program exchange documents. The older one refuses what it would lose.
 use insta::assert_snapshot;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde_json::json;
 use synod_crdt::{
-    AddWinsSet, Causal, CausalMessage, DotStore, EnableWinsFlag, GCounter, LastWrite, Lattice,
-    MultiValueRegister, ObservedRemoveMap, ProcessId, VersionVector, dot_store,
+    AddWinsSet, Causal, CausalMessage, CrdtError, DotCounter, DotStore, EnableWinsFlag, GCounter, LastWrite,
+    Lattice, MultiValueRegister, ObservedRemoveMap, ProcessId, VersionVector, dot_store, lattice,
     replica::{CrdtMessage, Known},
 };
 
@@ -98,12 +98,22 @@ fn no_edit_is_lost_while_one_replica_is_upgraded_and_another_restored() -> Resul
 }
 
 #[test]
-fn a_field_can_be_dropped_once_it_is_cleared() {
-    let [_, mut tasks] = untagged_and_tagged();
-    let clear = |task: &NewTask| task.tags.clear().in_field(|task: &mut NewTask| &mut task.tags);
-    tasks.update(ANNA, |tasks, _| tasks.update(7, clear)).expect("an update");
-    let without_tags: Tasks<OldTask> = read_as(&tasks).expect("nothing is lost");
-    assert_eq!(without_tags.context(), tasks.context());
+fn a_retired_field_is_kept_because_a_program_without_it_refuses_old_data() -> Result<(), String> {
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    struct Retired {
+        title: LastWrite<String>,
+        #[serde(rename = "tags")]
+        unused: AddWinsSet<u8>,
+    }
+    dot_store!(Retired { title, unused });
+
+    let [_, tagged] = untagged_and_tagged();
+    read_as::<Tasks<OldTask>>(&tagged).expect_err("the field is gone");
+
+    let mut at_ben: Tasks<Retired> = Tasks::default();
+    pull(BEN, &mut at_ben, &tagged)?;
+    assert_eq!(read_as(&at_ben), Ok(tagged));
+    Ok(())
 }
 
 #[test]
@@ -136,23 +146,6 @@ fn a_struct_with_a_flattened_field_can_deny_unknown_ones() {
     let old: Tasks<OldTask> = read_as(&untagged).expect("nothing is lost");
     assert_eq!(read_as::<Tasks<Flat>>(&old).expect("all is known").read().dots(), old.read().dots());
     read_as::<Tasks<Flat>>(&tagged).expect_err("the tag would read as removed");
-}
-
-#[test]
-fn a_new_field_of_a_value_is_not_dropped() {
-    #[derive(Clone, Debug, PartialEq, Deserialize)]
-    enum Place {
-        Town { name: String },
-    }
-    let read = |zip: Value| {
-        let mut register: Causal<MultiValueRegister<Value>> = Causal::default();
-        let place = json!({"Town": {"name": "Ulm", "zip": zip}});
-        register.update(ANNA, |register, dot| register.write(place, dot)).expect("an update");
-        read_as::<Causal<MultiValueRegister<Place>>>(&register)
-    };
-
-    read(Value::Null).expect("nothing is lost");
-    read(json!(89073)).expect_err("the two programs would have different values under one dot");
 }
 
 /// A replica that dropped the field would still acknowledge the update, and would never get it again.
@@ -193,5 +186,78 @@ fn a_version_in_front_protects_a_positional_format() {
     let old = OldMessage::V1(read_as(&untagged).expect("nothing is lost"));
     let old = postcard::to_allocvec(&old).expect("plain data");
     let Ok(NewMessage::V1(old)) = postcard::from_bytes(&old) else { panic!("the version is known") };
-    assert_eq!(read_as(&old), Ok(untagged));
+    let new =
+        old.convert(|tasks| tasks.map_values(|task| NewTask { heading: task.title, ..NewTask::default() }));
+    assert_eq!(new, Some(untagged));
+}
+
+#[test]
+fn a_conversion_keeps_every_update_or_fails() -> Result<(), CrdtError> {
+    type Due = MultiValueRegister<Option<Option<u8>>>;
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    struct Old {
+        due: Due,
+        votes: DotCounter,
+    }
+    dot_store!(Old { due, votes });
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    struct New {
+        done: EnableWinsFlag,
+        deadline: Due,
+        votes: DotCounter,
+    }
+    dot_store!(New { done, deadline, votes });
+
+    // JSON would change the value and refuse the key. The votes cancel out, so their task is not listed.
+    let mut old: Causal<ObservedRemoveMap<u128, Old>> = Causal::default();
+    let postpone = |task: &Old, dot| task.due.write(Some(None), dot).in_field(|task: &mut Old| &mut task.due);
+    old.update(ANNA, |tasks, dot| tasks.update(u128::MAX, |task| postpone(task, dot)))?;
+    for by in [1, -1] {
+        let vote = |task: &Old, dot| task.votes.add(by, dot).in_field(|task: &mut Old| &mut task.votes);
+        old.update(ANNA, |tasks, dot| tasks.update(7, |task| vote(task, dot)))?;
+    }
+
+    let upgrade = |task: Old| New { deadline: task.due, votes: task.votes, ..New::default() };
+    let mut new = old.clone().convert(|tasks| tasks.map_values::<New>(upgrade)).expect("nothing is dropped");
+    let downgrade = |task: New| Old { due: task.deadline, votes: task.votes };
+    assert_eq!(new.clone().convert(|tasks| tasks.map_values(downgrade)), Some(old.clone()));
+
+    new.update(BEN, |tasks, _| tasks.remove(&u128::MAX))?;
+    assert_eq!(new.read().dots().len(), 2);
+
+    let without_votes = |task: Old| New { deadline: task.due, ..New::default() };
+    assert_eq!(old.convert(|tasks| tasks.map_values::<New>(without_votes)), None);
+    Ok(())
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Lists {
+    todo: Causal<AddWinsSet<u8>>,
+    next: Causal<AddWinsSet<u8>>,
+}
+lattice!(Lists { todo, next });
+
+/// Each Rust name now belongs to the other field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Swapped<T: Clone + Ord> {
+    #[serde(rename = "next")]
+    todo: Causal<AddWinsSet<T>>,
+    #[serde(rename = "todo")]
+    next: Causal<AddWinsSet<T>>,
+}
+lattice!(Swapped<T> { todo, next } where T: Clone + Ord + Serialize);
+
+#[test]
+fn a_version_follows_the_saved_names_of_renamed_fields() -> Result<(), String> {
+    let mut old = Lists::default();
+    old.next.update(ANNA, |set, dot| set.add(1, dot)).expect("an update");
+    let mut new: Swapped<u8> = read_as(&old)?;
+    assert_eq!(old.delta_since(&new.document_version()), Lists::default());
+    assert_eq!(new.delta_since(&old.document_version()), Swapped::default());
+
+    // This update has the same dot as the one in the other field.
+    old.todo.update(ANNA, |set, dot| set.add(2, dot)).expect("an update");
+    pull(BEN, &mut new, &old)?;
+    assert_eq!(read_as(&new), Ok(old));
+    Ok(())
 }
