@@ -31,11 +31,17 @@
 //!
 //! let broken = laws::check::<HighScore>(&[10, 20]).unwrap_err();
 //! assert_eq!(broken.law, Law::Growth);
-//! assert_eq!(broken.steps, ["r3 makes 20", "r3 makes 10"]);
+//! assert_eq!(broken.steps, ["r2 makes 20", "r2 makes 10"]);
 //! ```
 //!
-//! This is a test and not a proof: it tries a few hundred runs of up to 24 steps, which are the same each
-//! time. It does not know what your type should read, so a type that keeps the laws may still be wrong.
+//! This is a test and not a proof. Its runs are the same each time:
+//!
+//! * A few hundred have up to 24 steps and the replica IDs 1, 2 and 3.
+//! * A hundred have IDs of 64 bits, which differ only in their high or only in their low bits.
+//! * In a few, one replica makes up to 300 changes. Some make them in the order of your list, so list the
+//!   stages of a workflow in order.
+//!
+//! It does not know what your type should read, so a type that keeps the laws may still be wrong.
 use alloc::{format, string::String, vec::Vec};
 use core::fmt::{self, Arguments, Debug, Display};
 
@@ -43,6 +49,7 @@ use synod_protocol_codec as codec;
 
 use crate::{CrdtError, Document, Lattice, ProcessId};
 
+mod draw;
 mod runs;
 
 /// Checks the laws of a document under these changes. A few changes that conflict test more than many that do
@@ -54,7 +61,7 @@ mod runs;
 /// # Panics
 /// If none of the changes has an effect, because nothing would be checked.
 pub fn check<T: Document>(changes: &[T::Change]) -> Result<(), BrokenLaw> {
-    runs::search(&Subject::<T, _>::of_document(), changes)
+    runs::search(&Subject::<T, _>::of_document(), changes, draw::all_runs(changes.len()))
 }
 
 /// Works like [`check`], for a lattice that is not a [`Document`].
@@ -83,11 +90,34 @@ pub fn check_lattice<T: Lattice + Debug, C: Debug, E: Display>(
     update: impl Fn(&mut T, ProcessId, &C) -> Result<T, CrdtError>,
     reload: impl Fn(&T) -> Result<T, E>,
 ) -> Result<(), BrokenLaw> {
+    check_runs(changes, update, reload, draw::all_runs(changes.len()))
+}
+
+/// Works like [`check_lattice`], but plays only the short runs with the replica IDs 1, 2 and 3. It suits a
+/// type that is not meant for large IDs or for hundreds of updates, such as the solution of an exercise.
+///
+/// # Errors
+/// The same as [`check`].
+///
+/// # Panics
+/// The same as [`check`].
+pub fn check_lattice_briefly<T: Lattice + Debug, C: Debug, E: Display>(
+    changes: &[C],
+    update: impl Fn(&mut T, ProcessId, &C) -> Result<T, CrdtError>,
+    reload: impl Fn(&T) -> Result<T, E>,
+) -> Result<(), BrokenLaw> {
+    check_runs(changes, update, reload, draw::short_runs(changes.len()))
+}
+
+fn check_runs<T: Lattice + Debug, C: Debug, E: Display>(
+    changes: &[C],
+    update: impl Fn(&mut T, ProcessId, &C) -> Result<T, CrdtError>,
+    reload: impl Fn(&T) -> Result<T, E>,
+    runs: impl Iterator<Item = draw::Run>,
+) -> Result<(), BrokenLaw> {
     let reload = |state: &T| reload(state).map_err(|error| format!("{error}"));
-    runs::search(
-        &Subject { update: &update, prepare: None, news_in: T::new_part_of, reload: &reload },
-        changes,
-    )
+    let subject = Subject { update: &update, prepare: None, news_in: T::new_part_of, reload: &reload };
+    runs::search(&subject, changes, runs)
 }
 
 /// Checks only the three laws of the join, on states that your own test has made. The message calls them a, b
@@ -119,6 +149,9 @@ pub enum Law {
     News,
     /// A saved state or delta reads back equal.
     Saving,
+    /// [`Lattice::receive`] joins each state and delta, as long as no replica ID is reused. It relies on
+    /// [`Lattice::latest_by`] and [`Lattice::used_twice`].
+    Receiving,
 }
 
 impl Law {
@@ -131,6 +164,7 @@ impl Law {
             Law::Delta => "a delta does not equal its update",
             Law::News => "a reduced delta lacks something new",
             Law::Saving => "saving loses data",
+            Law::Receiving => "`receive` does not join an honest message",
         }
     }
 }
@@ -156,8 +190,15 @@ impl BrokenLaw {
 impl Display for BrokenLaw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.law.failure(), self.details)?;
-        for (number, step) in (1..).zip(&self.steps) {
-            write!(f, "\n{number:>4}. {step}")?;
+
+        // A long example mostly repeats one step, which then takes one line.
+        let mut number = 1;
+        for equal in self.steps.chunk_by(|one, next| one == next) {
+            write!(f, "\n{number:>4}. {}", equal[0])?;
+            if equal.len() > 1 {
+                write!(f, " ({} times)", equal.len())?;
+            }
+            number += equal.len();
         }
         Ok(())
     }
@@ -286,6 +327,24 @@ impl<T: Lattice + Debug, C> Subject<'_, T, C> {
         };
         (self.reload)(state).map_err(explain)
     }
+}
+
+/// Checks that a replica accepts a message of the run, whose join with its state is `after`.
+fn check_receive<T: Lattice + Debug>(
+    (name, before): Named<'_, T>,
+    own: ProcessId,
+    message: &T,
+    after: &T,
+) -> Result<(), BrokenLaw> {
+    let mut received = before.clone();
+    if let Err(error) = received.receive(own, message) {
+        let details = format!(
+            "{name} refuses it, so `latest_by` or `used_twice` is wrong: {error}\n  \
+             state:   {before:?}\n  message: {message:?}"
+        );
+        return Err(BrokenLaw::new(Law::Receiving, details));
+    }
+    require(Law::Receiving, &received, after, format_args!("{name} after `receive` = {name} ⊔ the message"))
 }
 
 fn check_named_joins<T: Lattice + Debug>(

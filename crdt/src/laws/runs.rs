@@ -1,32 +1,26 @@
-//! Draws runs of three replicas, plays them, and shrinks the first one that breaks a law.
+//! Plays runs of three replicas, and shrinks the first one that breaks a law.
 use alloc::{format, string::String, vec::Vec};
 use core::fmt::Debug;
 
-use synod_protocol::mix64;
-
-use super::{BrokenLaw, Named, Subject, joined};
+use super::{
+    BrokenLaw, Named, Subject, check_receive,
+    draw::{Action, REPLICAS, Run, SMALL_IDS, Step},
+    joined,
+};
 use crate::{Lattice, ProcessId};
 
-const REPLICAS: [&str; 3] = ["r1", "r2", "r3"];
-const MIN_RUNS: usize = 300;
-const MAX_STEPS: usize = 24;
+/// Checking all laws copies the state many times. So a long run checks them after each of its first steps,
+/// and then only at intervals.
+const STEPS_FULLY_CHECKED: usize = 32;
+const FULL_CHECK_INTERVAL: usize = 32;
 
-#[derive(Clone, Copy)]
-struct Step {
-    /// The index of the step in the run as it was drawn. Shrinking does not change it.
-    id: usize,
-    replica: usize,
-    action: Action,
-}
-
-#[derive(Clone, Copy)]
-enum Action {
-    /// Makes the change with this index.
-    Change(usize),
-    /// Joins the delta of the step with this ID.
-    JoinDelta(usize),
-    /// Joins the state that a replica had after the step with this ID.
-    JoinState { of: usize, after: usize },
+/// The laws that are checked after a step.
+#[derive(Clone, Copy, PartialEq)]
+enum Checks {
+    Nothing,
+    /// Only the laws of an update are checked.
+    Update,
+    All,
 }
 
 /// A step that was played, with the state of its replica afterwards.
@@ -36,88 +30,81 @@ struct Played<T> {
     delta: Option<T>,
 }
 
+/// A run up to the step that breaks a law.
+struct Failure {
+    run: Run,
+    broken: BrokenLaw,
+}
+
 pub(super) fn search<T: Lattice + Debug, C: Debug>(
     subject: &Subject<'_, T, C>,
     changes: &[C],
+    runs: impl Iterator<Item = Run>,
 ) -> Result<(), BrokenLaw> {
     assert!(!changes.is_empty(), "the laws cannot be checked without any change");
 
     let mut has_changed = false;
-    for number in 0..MIN_RUNS.max(4 * changes.len()) {
-        let steps = draw(number, changes.len());
-        match play(subject, changes, &steps) {
-            Ok(run) => has_changed |= run.iter().any(|played| played.state != T::default()),
-            Err(broken) => return Err(shrink(steps, broken, |steps| play(subject, changes, steps).err())),
+    for run in runs {
+        match play(subject, changes, &run, checks_in_search) {
+            Ok(played) => has_changed |= played.iter().any(|played| played.state != T::default()),
+            Err(failure) => {
+                return Err(shrink(failure, |run| play(subject, changes, run, checks_in_shrinking).err()));
+            }
         }
     }
     assert!(has_changed, "the laws cannot be checked, because no change has an effect");
     Ok(())
 }
 
-/// Returns the steps of the run with this number.
-fn draw(number: usize, changes: usize) -> Vec<Step> {
-    let mut seed = mix64(number as u64);
-    let mut below = |limit: usize| {
-        seed = mix64(seed);
-        (seed % limit as u64) as usize
-    };
-
-    // Most runs repeat a few changes, so that these conflict. Each change gets its turn among the few.
-    let mut chosen = alloc::vec![number % changes];
-    for _ in 0..[1, 2, 4, MAX_STEPS][below(4)] {
-        chosen.push(below(changes));
+fn checks_in_search(index: usize, step: Step, _: usize) -> Checks {
+    let is_join = !matches!(step.action, Action::Change(_));
+    if index < STEPS_FULLY_CHECKED || index.is_multiple_of(FULL_CHECK_INTERVAL) || is_join {
+        return Checks::All;
     }
-
-    let mut steps: Vec<Step> = Vec::new();
-    let mut updates = Vec::new();
-    for id in 0..=below(MAX_STEPS) {
-        let replica = below(REPLICAS.len());
-        let other = (replica + 1 + below(REPLICAS.len() - 1)) % REPLICAS.len();
-        let action = match below(8) {
-            0 | 1 if id > 0 => Action::JoinDelta(updates[below(updates.len())]),
-            2 if id > 0 => Action::JoinState { of: other, after: id },
-            3 if id > 0 => Action::JoinState { of: other, after: below(id) },
-            _ => {
-                updates.push(id);
-                Action::Change(chosen[below(chosen.len())])
-            }
-        };
-        steps.push(Step { id, replica, action });
-    }
-    steps
+    Checks::Update
 }
 
-/// Plays the steps, and checks the laws after each. A step that would join something that does not exist is
-/// skipped.
+/// Shrinking plays a run hundreds of times, so a long one is checked only at its end.
+fn checks_in_shrinking(index: usize, _: Step, steps: usize) -> Checks {
+    if steps <= STEPS_FULLY_CHECKED || index + 1 == steps { Checks::All } else { Checks::Nothing }
+}
+
+/// Plays the steps. `checks_at` gets each with its index and the length of the run. A step that would join
+/// something that does not exist is skipped.
 fn play<T: Lattice + Debug, C: Debug>(
     subject: &Subject<'_, T, C>,
     changes: &[C],
-    steps: &[Step],
-) -> Result<Vec<Played<T>>, BrokenLaw> {
+    Run { ids, steps }: &Run,
+    checks_at: fn(usize, Step, usize) -> Checks,
+) -> Result<Vec<Played<T>>, Failure> {
     let empty = T::default();
     let mut run: Vec<Played<T>> = Vec::new();
-    for &step in steps {
+    let mut latest: [Option<usize>; 3] = [None; 3];
+    for (index, &step) in steps.iter().enumerate() {
         let states = [0, 1, 2].map(|offset| {
             let replica = (step.replica + offset) % REPLICAS.len();
-            let latest = run.iter().rfind(|played| played.step.replica == replica);
-            (REPLICAS[replica], latest.map_or(&empty, |played| &played.state))
+            (REPLICAS[replica], latest[replica].map_or(&empty, |played| &run[played].state))
         });
 
-        let outcome = if let Action::Change(index) = step.action {
-            check_change(subject, states, ProcessId(step.replica as u64 + 1), &changes[index])
+        let (own, checks) = (ProcessId(ids[step.replica]), checks_at(index, step, steps.len()));
+        let outcome = if let Action::Change(change) = step.action {
+            play_change(subject, states, own, &changes[change], checks)
         } else {
             let Some((_, message)) = message_of(step, &run) else { continue };
-            check_join(subject, states, message).map(|state| (state, None))
+            play_join(subject, states, own, message, checks).map(|state| (state, None))
         };
 
         match outcome {
-            Ok((state, delta)) => run.push(Played { step, state, delta }),
-            Err(broken) => {
-                let played = run.iter().map(|played| played.step).chain([step]);
-                return Err(BrokenLaw {
-                    steps: played.map(|step| describe(step, &run, changes)).collect(),
-                    ..broken
-                });
+            Ok((state, delta)) => {
+                latest[step.replica] = Some(run.len());
+                run.push(Played { step, state, delta });
+            }
+            Err(mut broken) => {
+                let steps = Vec::from_iter(run.iter().map(|played| played.step).chain([step]));
+                for (index, step) in steps.iter().enumerate() {
+                    broken.steps.push(describe(*step, &run[..index], changes));
+                }
+                return Err(Failure { run: Run { ids: *ids, steps }, broken });
             }
         }
     }
@@ -125,28 +112,42 @@ fn play<T: Lattice + Debug, C: Debug>(
 }
 
 /// Changes the first state. Returns the result, and the delta unless the change is refused.
-fn check_change<T: Lattice + Debug, C>(
+fn play_change<T: Lattice + Debug, C>(
     subject: &Subject<'_, T, C>,
     states: [Named<'_, T>; 3],
-    replica: ProcessId,
+    own: ProcessId,
     change: &C,
+    checks: Checks,
 ) -> Result<(T, Option<T>), BrokenLaw> {
     let [(_, before), ..] = states;
-    let Some((after, delta)) = subject.check_update(before, replica, change)? else {
+    if checks == Checks::Nothing {
+        let mut after = before.clone();
+        let delta = (subject.update)(&mut after, own, change).ok();
+        return Ok((after, delta));
+    }
+
+    let Some((after, delta)) = subject.check_update(before, own, change)? else {
         return Ok((before.clone(), None));
     };
-    subject.check_outcome(states, &delta, &after)?;
+    if checks == Checks::All {
+        subject.check_outcome(states, &delta, &after)?;
+    }
     Ok((after, Some(delta)))
 }
 
-/// Joins a message into the first state, and returns the result if it keeps the laws.
-fn check_join<T: Lattice + Debug, C>(
+/// Joins a message into the first state, and returns the result.
+fn play_join<T: Lattice + Debug, C>(
     subject: &Subject<'_, T, C>,
     [(name, before), b, c]: [Named<'_, T>; 3],
+    own: ProcessId,
     message: &T,
+    checks: Checks,
 ) -> Result<T, BrokenLaw> {
     let after = joined(before, message);
-    subject.check_states([(name, &after), b, c])?;
+    if checks == Checks::All {
+        subject.check_states([(name, &after), b, c])?;
+        check_receive((name, before), own, message, &after)?;
+    }
     Ok(after)
 }
 
@@ -175,21 +176,38 @@ fn describe<T, C: Debug>(step: Step, run: &[Played<T>], changes: &[C]) -> String
     }
 }
 
-/// Leaves out steps for as long as the same law stays broken.
-fn shrink(
-    mut steps: Vec<Step>,
-    mut broken: BrokenLaw,
-    play: impl Fn(&[Step]) -> Option<BrokenLaw>,
-) -> BrokenLaw {
-    let mut index = 0;
-    while index < steps.len() {
-        let mut fewer = steps.clone();
-        fewer.remove(index);
-        match play(&fewer) {
-            // Without this step, an earlier one may be needless too.
-            Some(again) if again.law == broken.law => (steps, broken, index) = (fewer, again, 0),
-            _ => index += 1,
+/// Simplifies a run for as long as the same law stays broken.
+fn shrink(mut failure: Failure, play: impl Fn(&Run) -> Option<Failure>) -> BrokenLaw {
+    let law = failure.broken.law;
+    let still_fails = |run: Run| play(&run).filter(|again| again.broken.law == law);
+
+    // A long run first loses whole blocks of steps. Single steps are then tried until none can go, because
+    // each removal may make an earlier step needless too.
+    let mut block = (failure.run.steps.len() / 8).max(1);
+    loop {
+        let steps_before = failure.run.steps.len();
+        let mut index = 0;
+        while index + block <= failure.run.steps.len() {
+            let mut shorter = failure.run.clone();
+            shorter.steps.drain(index..index + block);
+            match still_fails(shorter) {
+                Some(again) => failure = again,
+                None => index += block,
+            }
         }
+        if block == 1 && failure.run.steps.len() == steps_before {
+            break;
+        }
+        block = block.div_ceil(2);
     }
-    broken
+
+    // The example names the IDs only if they matter.
+    if failure.run.ids != SMALL_IDS {
+        if let Some(again) = still_fails(Run { ids: SMALL_IDS, ..failure.run.clone() }) {
+            return again.broken;
+        }
+        let [r1, r2, r3] = failure.run.ids;
+        failure.broken.details += &format!("\n  with the IDs r1 = {r1:#x}, r2 = {r2:#x} and r3 = {r3:#x}");
+    }
+    failure.broken
 }

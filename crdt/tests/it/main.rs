@@ -22,6 +22,7 @@ mod trees;
 mod trial;
 mod upgrades;
 mod used_twice;
+mod wrong_types;
 
 use synod_crdt::ProcessId;
 

@@ -1,5 +1,5 @@
 //! The parts of the lab `crdt`. The judge keeps a list of all updates, and works out from it what each
-//! replica should read. The library's `check_lattice` tests the laws of the join.
+//! replica should read. The library's `check_lattice_briefly` tests the laws of the join.
 //!
 //! Each public function checks one graded part of the student's code.
 use std::{
@@ -8,7 +8,7 @@ use std::{
 };
 
 use crdt::{Counter, Register, Replica, Set};
-use synod_crdt::{Lattice, ProcessId, laws::check_lattice};
+use synod_crdt::{Lattice, ProcessId, laws::check_lattice_briefly};
 use synod_lab::Draws;
 use synod_teaching_judge::{Done, Trial, Verdict, check_claim};
 
@@ -158,14 +158,14 @@ impl<T: Debug> Debug for State<T> {
 }
 
 /// Checks the laws under these changes. The lab has no deltas and saves nothing, so a copy of the state
-/// stands in for both.
+/// stands in for both. A solution may rely on small replica numbers and on short runs.
 fn keeps_the_laws<T: Replicated>(changes: &[T::Change]) -> Done {
     let update = |state: &mut State<T>, ProcessId(replica), change: &Worded<T>| {
         state.0.change(replica as Replica, change.0);
         Ok(state.clone())
     };
     let changes: Vec<_> = changes.iter().copied().map(Worded).collect();
-    check_lattice(&changes, update, |state| Ok::<_, String>(state.clone()))
+    check_lattice_briefly(&changes, update, |state| Ok::<_, String>(state.clone()))
         .map_err(|broken| broken.to_string())
 }
 
