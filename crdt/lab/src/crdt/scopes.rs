@@ -38,15 +38,11 @@ impl Explored for Crdt {
                 "titles overwrite each other; the register keeps the latest ones",
                 [1, 2, 3].map(Change::Name),
             ),
-            one_type(
-                "map",
-                "a topic is tagged and removed; the map loses only the tags that the remover saw",
-                [Change::Tag { topic: 0, tag: 0 }, Change::Tag { topic: 0, tag: 1 }, Change::RemoveTopic(0)],
-            ),
+            two_topics(),
             one_type(
                 "sequence",
-                "letters are typed at the front; the sequence does not interleave two authors",
-                ['a', 'b', 'c'].map(|letter| Change::Type { at: 0, letter }),
+                "letters are typed backwards and forwards; the sequence does not interleave two authors",
+                [(0, 'a'), (0, 'b'), (u8::MAX, 'c')].map(|(at, letter)| Change::Type { at, letter }),
             ),
             one_type(
                 "tree",
@@ -105,6 +101,19 @@ fn one_type(name: &'static str, about: &'static str, changes: [Change; 3]) -> Sc
         scripts: vec![changes.map(Request::Change).into()],
         ..Scope::new(name, about, 2, Crdt::config(2), budget)
     }
+}
+
+/// Both replicas begin with a second topic, which the removal of the first must leave alone.
+fn two_topics() -> Scope<CrdtNode> {
+    let mut scope = one_type(
+        "map",
+        "one of two topics is tagged and removed; the map loses only its tags that the remover saw",
+        [Change::Tag { topic: 0, tag: 0 }, Change::Tag { topic: 0, tag: 1 }, Change::RemoveTopic(0)],
+    );
+    scope.scripts[0].insert(0, Request::Change(Change::Tag { topic: 1, tag: 0 }));
+    scope.opening =
+        vec![Opening::Call(0, NodeId(1)), Opening::Fire(NodeId(1), Timer::Exchange), Opening::Settle];
+    scope
 }
 
 const MEANING: &str = "Meaning of Updates";
