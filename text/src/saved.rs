@@ -40,7 +40,8 @@ impl Text {
     /// Serializes the text with its whole history. That includes all deleted text, except what this copy has
     /// [forgotten](Text::save_without_deleted).
     ///
-    /// The file has a random tag for each session of editing, so the same edits do not give the same bytes.
+    /// The file has the random tags that [`merge`](Text::merge) compares only if this copy has merged, or was
+    /// loaded from a file with tags. Otherwise the same edits give the same bytes.
     pub fn save(&self) -> Vec<u8> {
         self.save_with(self.history.inserted.as_str(), &[])
     }
@@ -96,8 +97,14 @@ impl Text {
         let deflated = deflate.write_all(&out).and_then(|()| deflate.finish());
         let mut content = deflated.expect("a vector takes all bytes");
 
-        for agent in &writer.agents {
-            write_sessions(&mut content, self.sessions.of(*agent));
+        if self.sessions.are_saved || format == WITH_HASHES {
+            for agent in &writer.agents {
+                write_sessions(&mut content, self.sessions.of(*agent));
+            }
+            // The file of an empty text must show too that its copy saves sessions.
+            if writer.agents.is_empty() {
+                write_sessions(&mut content, &[]);
+            }
         }
         seal(TEXT, format, &content)
     }
@@ -145,6 +152,7 @@ impl Text {
         }
 
         if !after_deflated.0.is_empty() {
+            text.sessions.are_saved = true;
             for process in processes {
                 text.adopt_sessions(process, &read_sessions(&mut after_deflated)?);
             }

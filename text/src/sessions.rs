@@ -16,7 +16,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    DecodeError,
+    DecodeError, Text,
     encoding::{Input, write_number},
 };
 
@@ -34,12 +34,22 @@ pub(crate) struct Sessions {
     by_agent: Vec<Vec<Session>>,
     /// Whether this value has begun the last session of its replica.
     is_editing: bool,
+    /// The tag that the program has chosen for the next session.
+    next_tag: Option<u32>,
+    /// Whether `save` writes the sessions. It does once a merge or a file has brought some, so a program that
+    /// uses neither gets the same file from the same edits.
+    pub(crate) are_saved: bool,
 }
 
 /// A clone begins a session of its own, because the original may be edited too.
 impl Clone for Sessions {
     fn clone(&self) -> Sessions {
-        Sessions { by_agent: self.by_agent.clone(), is_editing: false }
+        Sessions {
+            by_agent: self.by_agent.clone(),
+            is_editing: false,
+            next_tag: None,
+            are_saved: self.are_saved,
+        }
     }
 }
 
@@ -50,6 +60,17 @@ pub(crate) struct Agreement {
     pub(crate) equal_until: u32,
     /// The first change that they have in different sessions.
     pub(crate) differs_at: Option<u32>,
+}
+
+impl Text {
+    /// Gives the next edits this tag in place of a random one; see [`merge`](Text::merge). Draw it anew after
+    /// each `new`, `load` or `clone`.
+    ///
+    /// A simulation needs this to be deterministic, and so does a target on which `RandomState` is not random.
+    pub fn begin_session(&mut self, tag: u32) {
+        self.sessions.is_editing = false;
+        self.sessions.next_tag = Some(tag);
+    }
 }
 
 impl Sessions {
@@ -90,7 +111,7 @@ impl Sessions {
         }
 
         // The standard library seeds each `RandomState` from the operating system.
-        let tag = RandomState::new().hash_one(&changes) as u32;
+        let tag = self.next_tag.take().unwrap_or_else(|| RandomState::new().hash_one(&changes) as u32);
         self.adopt(agent, &[Session { start: changes.start, end: changes.end, tag }], changes.end);
         self.is_editing = true;
     }

@@ -115,8 +115,8 @@ impl Text {
     /// noticed even if the edits are equal or [forgotten](Text::save_without_deleted).
     ///
     /// # What cannot be detected
-    /// Changes have no tag in a copy that got them only through [`apply`](Text::apply), or from a file that
-    /// Synod 0.1.2 or earlier wrote. Tags also prove nothing if a process is restored with its memory. A
+    /// Changes have no tag in a copy that got them only through [`apply`](Text::apply), or from a file
+    /// [without tags](Text::save). Tags also prove nothing if a process is restored with its memory. A
     /// reused id then goes unnoticed if the lost and the new changes have the same places, and their letters
     /// are equal or forgotten. Deleting the one letter deletes the other too, so **text can be lost**. After
     /// a restore of memory, forgotten text can also hide other differences, and the copies stay different.
@@ -167,6 +167,7 @@ impl Text {
             self.execute(operation, edits.as_deref_mut())?;
         }
 
+        self.sessions.are_saved = true;
         for (author, theirs) in &news.sessions {
             self.adopt_sessions(*author, theirs);
         }

@@ -11,9 +11,16 @@ mod saved;
 
 use synod_text::{News, Operation, ProcessId, Summary, Text, TextError, VersionVector};
 
+/// Returns an empty text that has merged once, so that its files have its sessions.
+fn connected(replica: u64) -> Text {
+    let mut text = Text::new(ProcessId(replica));
+    merge_from(&mut text, &Text::new(ProcessId(0))).expect("both are empty");
+    text
+}
+
 /// Returns a text into which this replica has written.
 fn text_with(replica: u64, content: &str) -> Text {
-    let mut text = Text::new(ProcessId(replica));
+    let mut text = connected(replica);
     text.insert(0, content).expect("an empty text");
     text
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_text::{Edit, ProcessId, Text, TextError, Undo};
 
-use crate::{copy_of, forgetful_copy_of, merge_from, sync_from, text_with, untagged_copy_of};
+use crate::{connected, copy_of, forgetful_copy_of, merge_from, sync_from, text_with, untagged_copy_of};
 
 const LAPTOP: u64 = 1;
 const PHONE: u64 = 2;
@@ -210,7 +210,7 @@ impl Household {
     fn new(seed: u64) -> Household {
         Household {
             random: Xoshiro256PlusPlus::seed_from_u64(seed),
-            devices: (1..=DEVICES as u64).map(|id| Text::new(ProcessId(id))).collect(),
+            devices: (1..=DEVICES as u64).map(connected).collect(),
             alive: BTreeSet::new(),
             next_letter: '一',
             next_id: 100,

@@ -63,3 +63,19 @@ fn a_text_opens_with_its_sessions() {
     assert_eq!(text.to_string(), "Pay 100");
     assert_eq!(text.news_for(&text.summary()).to_bytes(), bytes(TAGGED_NEWS));
 }
+
+#[test]
+fn the_same_edits_give_the_same_file_without_a_merge_or_with_chosen_tags() {
+    let file = |tag: Option<u32>| {
+        let mut text = Text::new(ProcessId(1));
+        if let Some(tag) = tag {
+            text.begin_session(tag);
+            text.merge(&text.news_for(&text.summary())).expect("it agrees with itself");
+        }
+        text.insert(0, "Pay").expect("the index is valid");
+        text.save()
+    };
+    assert_eq!(file(None), file(None));
+    assert_eq!(file(Some(7)), file(Some(7)));
+    assert_ne!(file(Some(7)), file(Some(8)));
+}
