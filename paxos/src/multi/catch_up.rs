@@ -84,8 +84,8 @@ impl<S: StateMachine> MultiPaxos<S> {
 
     /// Returns the first and last slot to resend to a follower, or `None` if a plain heartbeat is enough.
     ///
-    /// Only runs that were already open at the previous heartbeat are resent, as many as fit into one message.
-    /// The first of them always fits, because it was proposed in one.
+    /// Only runs that were already open at the previous heartbeat are resent, as many as fit into one
+    /// message. The first of them always fits, because it was proposed in one.
     fn slots_to_resend(&self, follower: NodeId, out: &Effects<Self>) -> Option<(Slot, Slot)> {
         let Role::Leader(leadership) = &self.role else { return None };
         if !self.has_room_for(follower, out) {

@@ -199,7 +199,6 @@ impl<S: StateMachine> MultiPaxos<S> {
         if ballot <= promised || hears_another || self.is_bound_to_another(from, out) {
             return self.refuse(from, ballot, out);
         }
-        self.follow(None, out);
 
         // The snapshot replaces the votes that were compacted away.
         let snapshot = if chosen < self.persistent.cut { self.persistent.snapshot.clone() } else { None };
@@ -208,7 +207,11 @@ impl<S: StateMachine> MultiPaxos<S> {
         let votes: Arc<[_]> = votes.map(|(slot, vote)| (*slot, vote.clone())).collect();
         let snapshot_bytes = if snapshot.is_some() { self.weights.snapshot } else { 0 };
         let bytes = snapshot_bytes + votes.iter().map(|(_, vote)| vote.value.weight()).sum::<usize>();
+        if self.should_lead_instead(chosen, bytes, out) {
+            return out.note(MultiPaxosEvent::Refused { ballot, promised, why: Why(None) });
+        }
 
+        self.follow(None, out);
         out.note(MultiPaxosEvent::Promised { ballot, votes: votes.len() as u64 });
         self.backoff.promise(promised, ballot);
         self.persistent.write(Record::Promised(ballot), out);
@@ -291,8 +294,13 @@ impl<S: StateMachine> MultiPaxos<S> {
         let Role::Leader(leadership) = &mut self.role else { return };
         // Only an acceptor of a coming slot may remain the leader.
         if self.schedule.has(me) {
-            let extra_checks = leadership.pieces_under_way(Limits::of(out));
-            match leadership.contact.check(me, &self.schedule.current().quorums.phase_2, extra_checks) {
+            // No piece leaves while the leader's disk hangs, and neither does a message to itself.
+            let pieces = leadership.pieces_under_way(Limits::of(out));
+            if pieces > 0 {
+                out.send(me, MultiPaxosMessage::Pong { ballot });
+            }
+
+            match leadership.contact.check(me, &self.schedule.current().quorums.phase_2, pieces) {
                 Support::Enough => return self.arm_check_quorum(out),
                 Support::Silent => out.note(MultiPaxosEvent::LostQuorum { ballot }),
                 Support::Stalled => out.note(MultiPaxosEvent::Stalled { ballot }),

@@ -11,6 +11,8 @@
 //!    ([`KEEP_ALIVES`](synod_protocol::Node::KEEP_ALIVES)). That is a `Ping` for proposals and snapshots,
 //!    and a `Pong` for a promise. The harness delivers a message only when it is whole, so a promise still
 //!    describes one state of its acceptor.
+//! 5. *A server that lags far behind is not elected first.* The others would serve nobody until it has caught
+//!    up, so they ignore its `Prepare` and campaign themselves.
 //!
 //! None of this decides what is chosen, so the spec knows nothing of it.
 use alloc::collections::VecDeque;
@@ -19,6 +21,10 @@ use core::{hash::Hash, ops::RangeInclusive};
 use synod_protocol::{Effects, NodeId, StateMachine, flow::Limits, weight};
 
 use super::{MultiPaxos, MultiPaxosMessage, Slot, Timer, Value, node::Role, phase_2::Phase2b};
+
+/// A server helps even a candidate that lags once failed ballots have raised its backoff to this factor. That
+/// candidate may be the only one that reaches a quorum.
+const LAST_RESORT_BACKOFF: u32 = 4;
 
 /// The messages with values or a snapshot that are on their way to one follower, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -96,6 +102,15 @@ impl<S: StateMachine> MultiPaxos<S> {
             out.send(to, MultiPaxosMessage::Ping { ballot });
         }
         out.send(to, message);
+    }
+
+    /// Returns whether this server should ignore a candidate that knows the slots up to `chosen`, and would
+    /// need a promise of this many bytes.
+    pub(crate) fn should_lead_instead(&self, chosen: Slot, bytes: usize, out: &Effects<Self>) -> bool {
+        chosen < self.chosen
+            && bytes > Limits::of(out).message
+            && !self.is_leader()
+            && self.backoff.factor() < LAST_RESORT_BACKOFF
     }
 
     /// Puts off the next election while a long promise arrives. A candidate also repeats its `Prepare`, so

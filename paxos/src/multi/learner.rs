@@ -232,8 +232,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(every);
         let early = mem::take(&mut self.early_snapshot);
         let limits = Limits::of(out);
-        // A regular snapshot needs a log that is long, and that outweighs the last snapshot. An early one needs
-        // neither.
+        // A regular snapshot needs a log that is long, and that outweighs the last snapshot. An early one
+        // needs neither.
         let is_long =
             through >= earliest || self.weights.log >= limits.message.saturating_mul(MESSAGES_PER_SNAPSHOT);
         let is_due = is_long && self.weights.log > self.weights.due;

@@ -158,7 +158,8 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
     }
 
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>) {
-        if from == self.id || !self.servers.contains(&from) || !message.is_from(from, self) {
+        let is_own = from == self.id && !matches!(message, MultiPaxosMessage::Pong { .. });
+        if is_own || !self.servers.contains(&from) || !message.is_from(from, self) {
             return out.note(MultiPaxosEvent::IgnoredNonsense { from });
         }
 

@@ -46,10 +46,13 @@ impl Backoff {
 pub(crate) struct Contact {
     /// The servers that sent an `Accepted`. The set is cleared when a check finds a quorum in it.
     accepted: BTreeSet<NodeId>,
-    /// The servers that sent an `Accepted` or a `Pong` since the last check.
+    /// The servers that sent an `Accepted` or a `Pong` since the last check. The leader is among them if its
+    /// own disk has proved to work.
     alive: BTreeSet<NodeId>,
     /// How many checks in a row found no quorum in `accepted`.
-    stalled_checks: usize,
+    stalled_checks: u32,
+    /// How many further ones do not count, because long messages were under way.
+    excused_checks: usize,
     /// The round of the latest heartbeat.
     heartbeat: u64,
 }
@@ -70,22 +73,25 @@ impl Contact {
     }
 
     /// Decides whether the leader still has a working quorum, and starts the next period of observation.
-    /// Pongs alone suffice for `extra_checks` more checks than usual.
-    pub(crate) fn check(&mut self, leader: NodeId, quorum: &Quorum, extra_checks: usize) -> Support {
+    /// A follower may have to receive this many `pieces` before it can vote, and each excuses one check.
+    pub(crate) fn check(&mut self, leader: NodeId, quorum: &Quorum, pieces: usize) -> Support {
         let is_quorum =
             |heard: &BTreeSet<NodeId>| quorum.reached(|member| member == leader || heard.contains(&member));
-        if !is_quorum(&mem::take(&mut self.alive)) {
+        let alive = mem::take(&mut self.alive);
+        if !is_quorum(&alive) {
             return Support::Silent;
         }
 
         if is_quorum(&self.accepted) {
             self.accepted.clear();
             self.stalled_checks = 0;
+            self.excused_checks = 0;
+        } else if alive.contains(&leader) && self.excused_checks < pieces {
+            self.excused_checks += 1;
         } else {
             self.stalled_checks += 1;
         }
-        let max_checks = MAX_TIMEOUTS as usize + extra_checks;
-        if self.stalled_checks < max_checks { Support::Enough } else { Support::Stalled }
+        if self.stalled_checks < MAX_TIMEOUTS { Support::Enough } else { Support::Stalled }
     }
 }
 
@@ -126,12 +132,15 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// To a leader, a pong answers a ping. To a candidate, it announces a long promise.
+    /// To a leader, a pong answers a ping, or is its own. To a candidate, it announces a long promise.
     pub(crate) fn on_pong(&mut self, from: NodeId, ballot: Ballot, out: &mut Effects<Self>) {
         let is_current = ballot == self.promised();
-        let Role::Leader(leadership) = &mut self.role else { return self.await_promise(out) };
-        if is_current {
-            leadership.contact.alive.insert(from);
+        if let Role::Leader(leadership) = &mut self.role {
+            if is_current {
+                leadership.contact.alive.insert(from);
+            }
+        } else if from != self.id {
+            self.await_promise(out);
         }
     }
 }

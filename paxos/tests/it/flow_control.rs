@@ -3,7 +3,7 @@ use synod_kv::{Command, Value};
 use synod_paxos::multi::{MultiPaxosMessage, Timer};
 use synod_protocol::{Effect, Message};
 
-use crate::servers::{Replicas, b, campaign, executed, n, settle, with_leader};
+use crate::servers::{Replicas, b, campaign, elect, executed, n, settle, with_leader};
 
 /// Clients ask n1 to write this many values of 1 MB.
 fn write_megabytes(replicas: &mut Replicas, count: u32) {
@@ -82,4 +82,26 @@ fn a_candidate_waits_while_the_promise_for_its_earlier_ballot_arrives() {
     let effects = &replicas.told.last().expect("n3 has taken a step").effects;
     assert!(effects.iter().any(|effect| matches!(effect, Effect::SetTimer(Timer::Election, _))));
     assert!(replicas.network.iter().any(|envelope| envelope.message.kind() == "Prepare"));
+}
+
+#[test]
+fn a_candidate_that_lags_far_behind_is_elected_only_as_a_last_resort() {
+    let mut replicas = with_leader(3);
+    replicas.isolate(3);
+    write_megabytes(&mut replicas, 3);
+    settle(&mut replicas, 1);
+    replicas.heal();
+    replicas.crash(1);
+
+    elect(&mut replicas, 3);
+    assert!(!replicas.node(3).is_leader());
+
+    // n2 reaches nobody, so its own ballots fail.
+    for _ in 0..3 {
+        campaign(&mut replicas, 2);
+        replicas.drop_if(|_| true);
+    }
+    elect(&mut replicas, 3);
+    elect(&mut replicas, 3);
+    assert!(replicas.node(3).is_leader());
 }

@@ -2,11 +2,12 @@
 //!
 //! Heartbeats and their replies wait for the disks, so a leader also sends a `Ping` to a follower that is
 //! late. Pings and pongs wait for no disk, and keep a leader in office for at most eight quorum checks.
+use synod_kv::{Command, Value};
 use synod_paxos::multi::{MultiPaxosEvent, Timer};
 use synod_protocol::{Answer, Effect};
 
 use crate::servers::{
-    DONE, Replicas, ask, b, campaign, elect, executed, get, n, put, replicas, settle, with_leader,
+    DONE, Replicas, Request, ask, b, campaign, elect, executed, get, n, put, replicas, settle, with_leader,
 };
 
 /// n1 begins a ballot that no other server hears of. Returns how many milliseconds it waits at least.
@@ -40,9 +41,18 @@ fn only_a_follower_that_is_late_is_pinged() {
 /// The leader's disk hangs, and it does not reach n3. Its pings keep n2 from helping n3, but not forever.
 #[test]
 fn a_leader_with_a_hung_disk_and_a_cut_link_is_replaced() {
+    check_is_replaced(put(1, 1));
+}
+
+#[test]
+fn a_large_value_that_waits_for_a_hung_disk_keeps_no_leader_in_office() {
+    check_is_replaced(Command::Put { key: 1, value: Value::Text("x".repeat(1_000_000)) }.into());
+}
+
+fn check_is_replaced(request: Request) {
     let mut replicas = with_leader(3);
     replicas.slow_disk(1);
-    replicas.call(1, 1, 1, put(1, 1));
+    replicas.call(1, 1, 1, request);
     let mut checks = 0;
     while replicas.node(1).is_leader() && checks < 100 {
         replicas.fire(1, Timer::Heartbeat);
