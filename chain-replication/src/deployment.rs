@@ -111,8 +111,8 @@ impl Config {
 }
 
 impl<S: StateMachine> Chain<S> {
-    /// Returns whether this server is the head of a chain that serves. After a restart that is not known until
-    /// the master has answered, because the epoch on the disk may be long over.
+    /// Returns whether this server is the head of a chain that serves. After a restart that is not known
+    /// until the master has answered, because the epoch on the disk may be long over.
     #[doc(hidden)]
     pub fn leads(&self) -> bool {
         self.is_epoch_confirmed.0 && self.configuration.serving_head() == Some(self.id)

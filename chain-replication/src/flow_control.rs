@@ -6,12 +6,14 @@
 //!    successor with an empty message. A connection delivers in order, so the answer waits while the data is
 //!    under way. If answers keep coming and show no progress, the data is lost, as with TCP's duplicate
 //!    acknowledgements. A wrong guess only causes a needless copy.
+//! 4. *Large calls and answers are not relayed.* Each retry would send them between the servers once more,
+//!    and heartbeats would wait behind them. The client is redirected instead.
 //!
 //! None of this decides what is committed, so the spec knows nothing of it.
 use alloc::{collections::VecDeque, sync::Arc, vec::Vec};
 use core::{hash::Hash, mem};
 
-use synod_protocol::{Effects, NodeId, StateMachine, flow::Limits, weight};
+use synod_protocol::{Caller, Effects, NodeId, StateMachine, flow::Limits, weight};
 
 use crate::{Body, Chain, Entry, Index, StatePiece};
 
@@ -88,11 +90,21 @@ impl<S: StateMachine> Chain<S> {
             _ => {}
         }
 
-        // A master that is a server too would hear no heartbeat while the message arrives.
-        if to == self.config.master && bytes > limits.piece {
+        // A master that is a server too would hear no heartbeat while long messages arrive.
+        if to == self.config.master && !in_flight.is_empty() {
             self.report(out);
         }
         self.send(to, body, out);
+    }
+
+    /// Answers a read, unless another node would have to relay a large answer.
+    pub(crate) fn reply_to_read(&self, to: Caller, query: impl Fn() -> S::Output, out: &mut Effects<Self>) {
+        match out.run_query(to, self.last().0, query) {
+            Some(output) if to.via == self.id || weight(&output) <= Limits::PIECE_BYTES => {
+                out.reply(to, output)
+            }
+            _ => out.redirect(to, Some(self.id)),
+        }
     }
 
     /// Asks the successor how much it has. A server of any release answers these messages.

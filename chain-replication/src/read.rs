@@ -108,7 +108,7 @@ impl<S: StateMachine> Chain<S> {
         // An eventually consistent read needs no confirmation, and may see uncommitted updates.
         if self.config.reads == Reads::Eventual {
             out.note(ChainEvent::AnsweredAnyhow { epoch: self.epoch() });
-            return out.reply_to_read(from, self.last().0, || self.newest(command));
+            return self.reply_to_read(from, || self.newest(command), out);
         }
         if !self.answers_reads() {
             return out.redirect(from, self.configuration.serving_tail());
@@ -188,7 +188,7 @@ impl<S: StateMachine> Chain<S> {
         out.note(ChainEvent::AnsweredReads { epoch: self.epoch(), clean, dirty });
         self.reads.answered.extend(reads.iter().map(|(caller, _)| (caller.client, caller.number)));
         for (caller, command) in &reads {
-            out.reply_to_read(*caller, self.last().0, || self.state_machine().query(command));
+            self.reply_to_read(*caller, || self.state_machine().query(command), out);
         }
     }
 

@@ -131,7 +131,8 @@ pub trait Node: Value + Sized {
     /// send a keep-alive directly before it, in the same step and to the same node. Real nodes, and the
     /// simulator's slow links, then split the long message into pieces of 64 KiB, and repeat the keep-alive
     /// between them. The receiver still gets the long message whole or not at all, and no later
-    /// [`send`](Effects::send) overtakes it there. Rule 5 allows these duplicates, and a harness may omit them.
+    /// [`send`](Effects::send) overtakes it there. Rule 5 allows these duplicates, and a harness may omit
+    /// them.
     const KEEP_ALIVES: &'static [&'static str] = &[];
 
     /// Starts the node, at first and after each crash. The first disk is `Durable::default()`. No timer is

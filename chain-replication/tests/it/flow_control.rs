@@ -1,9 +1,9 @@
 //! Large values: bounded messages, a window for the successor, and no needless copies.
-use synod_chain_replication::{Body, Timer};
+use synod_chain_replication::{Body, Config, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::Answer;
 
-use crate::cluster::{Cluster, done, n};
+use crate::cluster::{Cluster, config, done, get, n};
 
 fn put_megabyte(key: u64) -> Command {
     Command::Put { key, value: Value::Text("x".repeat(1_000_000)) }
@@ -61,4 +61,22 @@ fn a_lost_update_is_sent_again_once_probes_show_no_progress() {
 fn a_large_call_is_redirected_to_the_head() {
     let mut cluster = Cluster::new(2);
     assert_eq!(cluster.ask(2, 1, 1, put_megabyte(1)), [Answer::Elsewhere(Some(n(1)))]);
+}
+
+#[test]
+fn a_large_answer_is_given_only_by_the_tail_itself() {
+    let mut cluster = Cluster::new(2);
+    assert_eq!(cluster.ask(1, 1, 1, put_megabyte(1)), [done()]);
+    assert_eq!(cluster.ask(1, 2, 1, get(1)), [Answer::Elsewhere(Some(n(2)))]);
+    assert!(matches!(cluster.ask(2, 3, 1, get(1))[..], [Answer::Done(_)]));
+}
+
+#[test]
+fn a_master_that_is_a_server_hears_a_heartbeat_before_each_long_update() {
+    let mut cluster = Cluster::with(Config { master: n(2), ..config(2) });
+    cluster.drop_if(|_| true);
+    for client in 1..=2 {
+        cluster.call(1, client, 1, Command::Put { key: 1, value: Value::Text("x".repeat(60_000)) });
+    }
+    assert_eq!(cluster.kinds_on_the_way(), [(1, 2, "Heartbeat"), (1, 2, "Update")].repeat(2));
 }

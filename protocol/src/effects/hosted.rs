@@ -20,14 +20,26 @@ impl<N: Node> Effects<N> {
     /// to this node, whose host reports that result.
     #[inline]
     pub fn reply_to_read(&mut self, to: Caller, read_index: u64, query: impl Fn() -> N::Response) {
-        let Some(host) = &self.host else { return self.reply(to, query()) };
-
-        let mut response = None;
-        host.run_query(to, read_index, &mut || response = Some(query()));
-        match response {
+        match self.run_query(to, read_index, query) {
             Some(response) => self.reply(to, response),
             None => self.redirect(to, Some(self.place)),
         }
+    }
+
+    /// Returns the response with which [`reply_to_read`](Effects::reply_to_read) would answer, unless the
+    /// host has a result of its own.
+    #[inline]
+    pub fn run_query(
+        &self,
+        to: Caller,
+        read_index: u64,
+        query: impl Fn() -> N::Response,
+    ) -> Option<N::Response> {
+        let Some(host) = &self.host else { return Some(query()) };
+
+        let mut response = None;
+        host.run_query(to, read_index, &mut || response = Some(query()));
+        response
     }
 
     /// Lets the host log a short record in place of this step's only one, which then becomes durable with the
