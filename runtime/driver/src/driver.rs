@@ -284,8 +284,8 @@ impl Driver {
         }
     }
 
-    /// Sends the fragments, receipts and copies of keep-alives that are due. They are not steps of the node, but
-    /// they use sequence numbers, which must ascend.
+    /// Sends the fragments, receipts and copies of keep-alives that are due. They are not steps of the node,
+    /// but they use sequence numbers, which must ascend.
     fn send_fragments(&mut self, wire: &mut dyn Wire) {
         for DueParcel { to, kind, payload, copy_of } in self.fragments.due(self.steps.now) {
             let twin = self.next_packet();
@@ -300,9 +300,8 @@ impl Driver {
                 context: None,
                 payload,
             };
-            if wire.send(to, parcel).is_err() && kind == fragments::FRAGMENT {
-                self.fragments.end_transfer(to);
-            }
+            // A later probe finds a fragment that is lost here.
+            let _ = wire.send(to, parcel);
         }
     }
 
@@ -316,7 +315,7 @@ impl Driver {
         wire: &mut dyn Wire,
     ) -> Result<(), String> {
         self.steps.now = now;
-        if [fragments::FRAGMENT, fragments::RECEIPT].contains(&&*parcel.kind) {
+        if fragments::KINDS.contains(&&*parcel.kind) {
             let whole = self.fragments.receive(now, from, parcel)?;
             return whole.map_or(Ok(()), |whole| self.receive(now, from, disk, &whole, wire));
         }

@@ -10,7 +10,8 @@
 //! | is any other above 48 MiB | 2 MiB | one | pass in between |
 //!
 //! The sender's incarnation (`life`) and a `sequence` number identify a message, and a receipt is those two
-//! with the number of bytes received.
+//! with the number of bytes received. After a lost fragment the receiver ignores the later ones, and answers
+//! the sender's next probe with a *gap*, from which the sender resumes.
 use std::{collections::BTreeMap, ops::Range, sync::mpsc, thread, time::Duration};
 
 use synod_protocol::{Loss, NodeId, PacketId, Time, flow::Limits};
@@ -19,19 +20,24 @@ use synod_runtime_log::{codec, frame};
 use crate::{Context, Parcel};
 
 /// The kinds of these parcels. They cannot clash with a message's kind, which has no spaces.
-pub(crate) const FRAGMENT: &str = "a fragment";
-pub(crate) const RECEIPT: &str = "a receipt";
+const FRAGMENT: &str = "a fragment";
+const RECEIPT: &str = "a receipt";
+const GAP: &str = "a gap";
+pub(crate) const KINDS: [&str; 3] = [FRAGMENT, RECEIPT, GAP];
 
 /// A message is long if its [`codec::rough_length`] exceeds this. A parcel may have 64 MiB.
 pub(crate) const MAX_UNFRAGMENTED_BYTES: u64 = 48 << 20;
 /// The maximum size of a record. No receiver could store a longer message.
 const MAX_BYTES: u64 = u32::MAX as u64;
 const FRAGMENT_BYTES: usize = 2 << 20;
-/// A message with a keep-alive is sent this far ahead of its receipts. Most are shorter, and so leave at once.
+/// A message with a keep-alive is sent this far ahead of its receipts. Most are shorter, and so leave at
+/// once.
 const WINDOW_BYTES: usize = 4 << 20;
 
 /// A transfer without progress for this long has lost a parcel, or its peer.
 const TIMEOUT: Duration = Duration::from_secs(10);
+/// A transfer without progress sends a probe, which is an empty fragment, at this interval.
+const PROBE_INTERVAL: Duration = Duration::from_millis(250);
 /// The driver asks at this interval whether a message is encoded.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -71,11 +77,14 @@ pub(crate) struct KeepAlive {
 
 struct Outgoing {
     last_progress: Time,
+    last_probe: Time,
     message: Message,
     keep_alive: Option<KeepAlive>,
     /// The bytes of the payload that were sent, and those that the peer has acknowledged.
     sent: usize,
     received: usize,
+    /// The offset from which the transfer has last resumed.
+    resumed_at: Option<usize>,
 }
 
 pub(crate) enum Message {
@@ -125,8 +134,15 @@ impl Outgoing {
             }
         }
 
-        // Later messages queue behind the last fragment, so a transfer with a keep-alive needs no last receipt.
-        let is_over = self.sent == length && self.keep_alive.is_some();
+        if now >= self.last_progress.max(self.last_probe).after(PROBE_INTERVAL) {
+            self.last_probe = now;
+            let payload = fragment(parcel, self.sent..self.sent);
+            outbox.push(DueParcel { to, kind: FRAGMENT, payload, copy_of: None });
+        }
+
+        // A message with a keep-alive that fits into the window needs no receipt, because later messages
+        // queue behind it, and its loss costs little.
+        let is_over = length <= window && self.keep_alive.is_some();
         !is_over && now < self.last_progress.after(TIMEOUT)
     }
 }
@@ -147,7 +163,15 @@ impl Fragments {
         if self.outgoing.contains_key(&to) {
             return Err(Loss::Lost);
         }
-        let outgoing = Outgoing { last_progress: now, message: message()?, keep_alive, sent: 0, received: 0 };
+        let outgoing = Outgoing {
+            last_progress: now,
+            last_probe: now,
+            message: message()?,
+            keep_alive,
+            sent: 0,
+            received: 0,
+            resumed_at: None,
+        };
         self.outgoing.insert(to, outgoing);
         Ok(())
     }
@@ -155,10 +179,6 @@ impl Fragments {
     /// Returns whether a message to this peer would overtake one that must not be overtaken.
     pub(crate) fn blocks(&self, to: NodeId) -> bool {
         self.outgoing.get(&to).is_some_and(|outgoing| outgoing.keep_alive.is_some())
-    }
-
-    pub(crate) fn end_transfer(&mut self, to: NodeId) {
-        self.outgoing.remove(&to);
     }
 
     /// Returns the parcels that are to leave now.
@@ -173,21 +193,21 @@ impl Fragments {
         (!self.outgoing.is_empty()).then(|| now.after(POLL_INTERVAL))
     }
 
-    /// Takes a fragment or a receipt, and returns the message that it completes.
+    /// Takes a parcel of one of the [`KINDS`], and returns the message that it completes.
     ///
     /// # Errors
-    /// The parcel is neither.
+    /// The parcel is malformed.
     pub(crate) fn receive(
         &mut self,
         now: Time,
         from: NodeId,
         parcel: &Parcel,
     ) -> Result<Option<Parcel>, String> {
-        if parcel.kind == RECEIPT {
-            return codec::read_compact(&parcel.payload)
-                .map(|receipt| self.on_receipt(now, from, receipt))
-                .map(|()| None);
+        if parcel.kind != FRAGMENT {
+            self.on_receipt(now, from, codec::read_compact(&parcel.payload)?, parcel.kind == GAP);
+            return Ok(None);
         }
+
         let header_offset = 0;
         let verify_checksum = true;
         let header = frame::read(&parcel.payload, header_offset, HEADER_FRAME_NUMBER, verify_checksum)
@@ -196,26 +216,35 @@ impl Fragments {
             codec::read_compact(header.payload)?;
         let data = &parcel.payload[header.end..];
         let end = (offset as u64).saturating_add(data.len() as u64);
-        if length > MAX_BYTES || end > length || [FRAGMENT, RECEIPT].contains(&&*kind) {
+        if length > MAX_BYTES || end > length || KINDS.contains(&&*kind) {
             return Err("the fragment is not part of a message".to_owned());
         }
         let incarnation = parcel.life;
         let context = Context::parse(&traceparent);
-        let mut whole = match self.incoming.remove(&from) {
-            _ if offset == 0 => {
+        let begun =
+            self.incoming.remove(&from).filter(|(_, it)| (it.life, it.sequence) == (incarnation, sequence));
+        let mut whole = match begun {
+            Some((_, begun)) if begun.payload.len() == offset => begun,
+            Some((_, begun)) => {
+                if data.is_empty() {
+                    self.acknowledge(from, GAP, (incarnation, sequence, begun.payload.len()));
+                }
+                self.incoming.insert(from, (now, begun));
+                return Ok(None);
+            }
+            None if offset == 0 => {
                 Parcel { life: incarnation, sequence, kind: kind.into(), context, payload: Vec::new() }
             }
-            Some((_, it)) if (it.life, it.sequence, it.payload.len()) == (incarnation, sequence, offset) => {
-                it
-            }
-            // This node has restarted since the first fragment. A receipt for zero bytes ends the transfer.
-            _ => {
-                self.acknowledge(from, (incarnation, sequence, 0));
+            // This node has restarted since the first fragment, or has missed that. A receipt for zero bytes
+            // ends the transfer.
+            None => {
+                self.acknowledge(from, RECEIPT, (incarnation, sequence, 0));
                 return Ok(None);
             }
         };
+
         whole.payload.extend_from_slice(data);
-        self.acknowledge(from, (incarnation, sequence, whole.payload.len()));
+        self.acknowledge(from, RECEIPT, (incarnation, sequence, whole.payload.len()));
         if end == length {
             return Ok(Some(whole));
         }
@@ -223,23 +252,45 @@ impl Fragments {
         Ok(None)
     }
 
-    fn acknowledge(&mut self, to: NodeId, receipt: Receipt) {
+    fn acknowledge(&mut self, to: NodeId, kind: &'static str, receipt: Receipt) {
         let mut payload = Vec::new();
         codec::write_compact(&mut payload, &receipt);
-        self.outbox.push(DueParcel { to, kind: RECEIPT, payload, copy_of: None });
+        self.outbox.push(DueParcel { to, kind, payload, copy_of: None });
     }
 
-    fn on_receipt(&mut self, now: Time, from: NodeId, (incarnation, sequence, received): Receipt) {
+    fn on_receipt(
+        &mut self,
+        now: Time,
+        from: NodeId,
+        (incarnation, sequence, received): Receipt,
+        is_gap: bool,
+    ) {
         let Some(outgoing) = self.outgoing.get_mut(&from) else { return };
         let Message::Encoded(parcel) = &outgoing.message else { return };
         if (incarnation, sequence) != (parcel.life, parcel.sequence) {
             return;
         }
 
+        // Several probes may report one gap.
+        if is_gap {
+            if received <= outgoing.sent && outgoing.resumed_at.replace(received) != Some(received) {
+                outgoing.last_progress = now;
+                outgoing.sent = received;
+                outgoing.received = received;
+            }
+            return;
+        }
+
+        // This answers a probe that has only waited behind the fragments.
+        if received > 0 && received == outgoing.received {
+            return;
+        }
+
         // The transfer ends if the peer has lost its earlier fragments, or has the whole message.
         let is_progress = outgoing.received < received && received <= outgoing.sent;
         if !is_progress || received == parcel.payload.len() {
-            return self.end_transfer(from);
+            self.outgoing.remove(&from);
+            return;
         }
         outgoing.last_progress = now;
         outgoing.received = received;

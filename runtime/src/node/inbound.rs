@@ -49,8 +49,8 @@ pub(super) const STORE_BYTES: &str = "synod-store-bytes";
 pub(super) const READS_FIELD_NAMES: &str = "synod-names";
 /// A peer sets this key while it handles no messages, so that the others do not count it as reachable.
 pub(super) const PAUSED: &str = "synod-paused";
-/// A server of a chain sets this key while it and a neighbour do not reach each other.
-pub(super) const LACKS_NEIGHBOUR: &str = "synod-lacks-neighbour";
+/// A node of a chain sets this key while it knows of two neighbours that do not reach each other.
+pub(super) const BROKEN_LINK: &str = "synod-broken-link";
 pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
 
 /// A peer's message on its way to the event loop.
@@ -262,7 +262,10 @@ impl Peer for Service {
         let (error_sender, error_receiver) = mpsc::channel(1);
         let stream = Arc::new(Stream { hello, error_sender });
         let to_node = self.to_node.clone();
-        let link = self.link_to(&handshake).filter(|_| !is_probe).inspect(|link| link.note_inbound_opened());
+        let link = self.links.get(NodeId(handshake.hello.from)).filter(|_| !is_probe);
+        if let Some(link) = &link {
+            link.note_inbound_opened();
+        }
         tokio::spawn(async move {
             tokio::select! {
                 Err(why) = read_envelopes(envelopes, &stream, &to_node).instrument(span) => stream.refuse(why),

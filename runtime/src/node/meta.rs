@@ -97,15 +97,19 @@ impl Meta {
     /// Draws the random stamp of this boot, notes the length of the log, and forgets another boot if there
     /// are too many.
     pub(super) fn stamp_boot(&mut self, boot_count: u64, records: u64) {
+        // An earlier release has not noted at which boots it heard a peer.
+        if self.records_at_boots.is_empty() {
+            self.last_boot_with_peers = self.stamps.keys().next_back().copied().unwrap_or(0);
+        }
         self.stamps.insert(boot_count, RandomState::new().hash_one(boot_count));
         self.records_at_boots.insert(boot_count, records);
 
-        // Peers judge the folder by the last boot that they have seen, and by the next. So the boots after
-        // those are forgotten first, or an old copy would pass once it has booted often enough.
+        // The history of an old copy parts from the true one after its last boot with peers. So the boots
+        // from there on are kept longest, or the copy would pass once it has booted often enough.
         while self.stamps.len() > MAX_STAMPS {
-            let first_unseen = self.last_boot_with_peers.saturating_add(2).min(boot_count);
-            let mut by_preference = self.stamps.range(first_unseen..boot_count).chain(&self.stamps);
-            let Some((&boot, _)) = by_preference.next() else { return };
+            let oldest_with_peers = self.stamps.range(..self.last_boot_with_peers).next();
+            let previous = self.stamps.range(..boot_count).next_back();
+            let Some((&boot, _)) = oldest_with_peers.or(previous) else { return };
             self.stamps.remove(&boot);
             self.records_at_boots.remove(&boot);
         }
@@ -191,12 +195,14 @@ mod tests {
         }
         assert_eq!(meta.stamps.keys().next(), Some(&9));
 
+        // The peers may know any of these boots, from the folder that this one was copied from.
         for boot in 41..=200 {
             meta.stamp_boot(boot, boot * 10);
+            assert!((40..=boot.min(70)).all(|kept| meta.stamps.contains_key(&kept)), "at boot {boot}");
         }
         assert_eq!(meta.records_at_boots.len(), MAX_STAMPS);
         assert_eq!(meta.records_at_boots.range(41..).next(), Some((&41, &410)));
-        assert!(meta.stamps.contains_key(&40) && meta.stamps.contains_key(&200));
+        assert!(meta.stamps.keys().copied().eq((40..=70).chain([200])));
     }
 
     #[test]

@@ -35,8 +35,8 @@ use super::{
     NodeInfo,
     clock::{CLOCK, Clock},
     event_loop::Control,
-    inbound::{LACKS_NEIGHBOUR, MAX_ENVELOPE_BYTES, PAUSED, READS_FIELD_NAMES, STORE_BYTES},
-    readiness::{HeardPeer, ReachablePeer, Readiness},
+    inbound::{BROKEN_LINK, MAX_ENVELOPE_BYTES, PAUSED, READS_FIELD_NAMES, STORE_BYTES},
+    readiness::{BrokenLink, HeardPeer, ReachablePeer, Readiness},
     reload::LiveConfig,
     replica::{DIGESTS, ReplicaHost},
 };
@@ -107,8 +107,8 @@ struct LinkState {
     own_standing: Standing,
     is_paused: bool,
     /// This node, or the peer, is a server of a chain that has lost its connection with a neighbour.
-    lacks_neighbour: bool,
-    peer_lacks_neighbour: bool,
+    broken_link: Option<BrokenLink>,
+    peer_broken_link: Option<BrokenLink>,
     /// The last attempt to connect has failed, or its stream has ended. Unlike `is_up`, this guesses nothing.
     has_failed: bool,
     /// The number of streams that the peer has open to this node.
@@ -152,13 +152,14 @@ impl Link {
     }
 
     /// Stores what the peer has reported about itself. Keys of the gRPC metadata say whether it has stopped
-    /// taking steps, whether it lacks a neighbour, whether it decodes messages with field names, and how large
-    /// its key-value store is.
+    /// taking steps, whether it lacks a neighbour, whether it decodes messages with field names, and how
+    /// large its key-value store is.
     pub(super) fn note_peer_report(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let state = &mut *self.state();
         state.peer_standing = standing;
         state.is_peer_paused = metadata.contains_key(PAUSED);
-        state.peer_lacks_neighbour = metadata.contains_key(LACKS_NEIGHBOUR);
+        state.peer_broken_link =
+            metadata.get(BROKEN_LINK).map(|it| if it == "own" { BrokenLink::Own } else { BrokenLink::Heard });
         state.needs_compact = !metadata.contains_key(READS_FIELD_NAMES);
         state.peer_store_bytes =
             metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
@@ -263,7 +264,7 @@ impl Peers {
         for (_, link) in self.all() {
             let state = &mut *link.state();
             state.own_standing = readiness.standing;
-            state.lacks_neighbour = readiness.lacks_neighbour;
+            state.broken_link = readiness.broken_link;
             state.is_paused = is_paused;
             state.store_bytes = store_bytes;
         }
@@ -285,7 +286,7 @@ impl Peers {
         for (id, link) in self.all() {
             let state = link.state();
             if state.inbound_streams > 0 {
-                heard.push(HeardPeer { id, lacks_neighbour: state.peer_lacks_neighbour });
+                heard.push(HeardPeer { id, broken_link: state.peer_broken_link });
             }
         }
         heard
@@ -489,10 +490,10 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
     let mut sent_digests = None;
     let mut clocks_compared_at = Instant::now();
     loop {
-        let LinkState { own_standing, is_paused, lacks_neighbour, store_bytes, .. } = *link.state();
+        let LinkState { own_standing, is_paused, broken_link, store_bytes, .. } = *link.state();
         let progress = Synced { records: link.synced.load(Relaxed), standing: Some(own_standing) };
         let digests = link.host.as_ref().and_then(|host| host.digests().to_metadata());
-        let news = (progress, is_paused, lacks_neighbour, store_bytes);
+        let news = (progress, is_paused, broken_link, store_bytes);
         if last_sent.replace(news) != Some(news)
             || digests != sent_digests
             || clocks_compared_at.elapsed() > link.clock.interval()
@@ -503,8 +504,9 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
             if is_paused {
                 request.metadata_mut().insert(PAUSED, MetadataValue::from_static("true"));
             }
-            if lacks_neighbour {
-                request.metadata_mut().insert(LACKS_NEIGHBOUR, MetadataValue::from_static("true"));
+            if let Some(broken_link) = broken_link {
+                let value = if broken_link == BrokenLink::Own { "own" } else { "heard" };
+                request.metadata_mut().insert(BROKEN_LINK, MetadataValue::from_static(value));
             }
             if digests != sent_digests
                 && let Some(digests) = digests

@@ -40,15 +40,23 @@ pub(super) type ReachablePeer = (NodeId, Option<Standing>);
 /// A peer that has a stream open to this node.
 pub(super) struct HeardPeer {
     pub(super) id: NodeId,
-    /// The peer is a server of a chain, and it and a neighbour do not reach each other.
-    pub(super) lacks_neighbour: bool,
+    pub(super) broken_link: Option<BrokenLink>,
+}
+
+/// What a node knows of two neighbours in its chain that do not reach each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum BrokenLink {
+    /// The node is one of them.
+    Own,
+    /// One of them has told the node. The other may not know yet, because its connection is only silent.
+    Heard,
 }
 
 pub(super) struct Readiness {
     id: NodeId,
     pub(super) heard: Vec<HeardPeer>,
-    /// What this node tells its peers as [`HeardPeer::lacks_neighbour`].
-    pub(super) lacks_neighbour: bool,
+    /// What this node tells its peers.
+    pub(super) broken_link: Option<BrokenLink>,
     /// The voters and learners at the last evaluation.
     members: Option<(Vec<NodeId>, Vec<NodeId>)>,
     /// `None`: the node is ready.
@@ -79,7 +87,7 @@ impl Readiness {
         Readiness {
             id,
             heard: Vec::new(),
-            lacks_neighbour: false,
+            broken_link: None,
             members: None,
             not_ready_reason: Some("it is starting".into()),
             standing: Standing::default(),
@@ -109,10 +117,7 @@ impl Readiness {
     ) -> Vec<String> {
         self.note_snapshots(events, report, now);
         self.note_members(report);
-        // The peers must hear of a broken link, even if this node is not ready for another reason.
-        let is_broken =
-            |need: &Need| matches!(need, Need::Neighbours(nodes) if self.broken_link(nodes, peers).is_some());
-        self.lacks_neighbour = report.needs.iter().any(is_broken);
+        self.note_broken_link(report, peers);
 
         let needs_met = report.needs.iter().try_for_each(|need| self.check_need(need, report, peers, now));
         let not_ready_reason = if self.is_stopping { Some("it is shutting down") } else { pause_reason };
@@ -276,24 +281,43 @@ impl Readiness {
 
     /// Checks that each server of the chain reaches its neighbours, as far as this node hears.
     fn check_neighbours(&self, neighbours: &[NodeId], peers: &[ReachablePeer]) -> Result<(), String> {
-        if let Some((from, to)) = self.broken_link(neighbours, peers) {
+        if let Some((from, to)) = self.own_broken_link(neighbours, peers) {
             return Err(format!("the chain cannot commit, because {from} does not reach {to}"));
         }
 
-        // A server in another epoch speaks of another chain.
-        for HeardPeer { id, .. } in self.heard.iter().filter(|peer| peer.lacks_neighbour) {
-            let standing = peers.iter().find(|(peer, _)| peer == id).and_then(|(_, standing)| *standing);
-            if standing.is_some_and(|standing| standing.epoch == self.standing.epoch) {
-                return Err(format!(
-                    "the chain cannot commit, because {id} and a neighbour do not reach each other"
-                ));
-            }
+        if let Some(id) = self.peer_that_reports(BrokenLink::Own, peers) {
+            return Err(format!(
+                "the chain cannot commit, because {id} and a neighbour do not reach each other"
+            ));
+        }
+        if let Some(id) = self.peer_that_reports(BrokenLink::Heard, peers) {
+            return Err(format!("the chain cannot commit, because of a broken link that {id} has heard of"));
         }
         Ok(())
     }
 
+    /// Decides what to tell the peers, who must hear of a broken link even if this node is not ready for
+    /// another reason. Hearsay is not passed on, or it would circulate after the repair.
+    fn note_broken_link(&mut self, report: &Report, peers: &[ReachablePeer]) {
+        let is_broken = |need: &Need| matches!(need, Need::Neighbours(nodes) if self.own_broken_link(nodes, peers).is_some());
+        self.broken_link = if report.needs.iter().any(is_broken) {
+            Some(BrokenLink::Own)
+        } else {
+            self.peer_that_reports(BrokenLink::Own, peers).map(|_| BrokenLink::Heard)
+        };
+    }
+
+    /// Returns a peer in this epoch that reports this. One in another epoch speaks of another chain.
+    fn peer_that_reports(&self, link: BrokenLink, peers: &[ReachablePeer]) -> Option<NodeId> {
+        let is_in_epoch = |id: &NodeId| {
+            let standing = peers.iter().find(|(peer, _)| peer == id).and_then(|(_, standing)| *standing);
+            standing.is_some_and(|standing| standing.epoch == self.standing.epoch)
+        };
+        self.heard.iter().filter(|peer| peer.broken_link == Some(link)).map(|peer| peer.id).find(is_in_epoch)
+    }
+
     /// Returns the sender and the receiver of a link between this node and a neighbour that does not work.
-    fn broken_link(&self, neighbours: &[NodeId], peers: &[ReachablePeer]) -> Option<(NodeId, NodeId)> {
+    fn own_broken_link(&self, neighbours: &[NodeId], peers: &[ReachablePeer]) -> Option<(NodeId, NodeId)> {
         for &neighbour in neighbours {
             if peers.iter().all(|(peer, _)| *peer != neighbour) {
                 return Some((self.id, neighbour));
@@ -440,6 +464,26 @@ mod tests {
         assert_eq!(node.evaluate(Report::new(), &[]).0, "ready");
         node.readiness.is_stopping = true;
         assert_eq!(node.evaluate(Report::new(), &[]).1, "n2 is not ready: it is shutting down");
+    }
+
+    #[test]
+    fn a_broken_link_of_the_chain_is_passed_on_once() {
+        let mut node = TestNode::new();
+        let mut report = Report::new();
+        report.needs.push(Need::Neighbours(vec![NodeId(1)]));
+        let peers = [(1, Some(Standing::default()))];
+
+        let reason = node.evaluate(report.clone(), &peers).0;
+        assert_eq!(reason, "the chain cannot commit, because n1 does not reach n2");
+        assert_eq!(node.readiness.broken_link, Some(BrokenLink::Own));
+
+        let cases =
+            [(Some(BrokenLink::Own), Some(BrokenLink::Heard)), (Some(BrokenLink::Heard), None), (None, None)];
+        for (broken_link, passed_on) in cases {
+            node.readiness.heard = vec![HeardPeer { id: NodeId(1), broken_link }];
+            assert_eq!(node.evaluate(report.clone(), &peers).0 == "ready", broken_link.is_none());
+            assert_eq!(node.readiness.broken_link, passed_on);
+        }
     }
 
     #[test]

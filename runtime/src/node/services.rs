@@ -456,8 +456,8 @@ impl Admin for Services {
     }
 
     async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> RpcResult<proto::SnapshotResponse> {
-        // The algorithm first compacts its replicated log. The event loop then writes a snapshot of the node's durable
-        // state.
+        // The algorithm first compacts its replicated log. The event loop then writes a snapshot of the
+        // node's durable state.
         self.compact_log().await?;
         ask_event_loop(&self.control, Control::Snapshot)
             .await

@@ -179,3 +179,24 @@ fn a_keep_alive_comes_before_each_piece_and_no_message_overtakes_them() {
     expected.extend([ANNOUNCED_BYTES, 9]);
     assert_eq!(receiver.machine.status().view, serde_json::json!(expected));
 }
+
+#[test]
+fn a_transfer_resumes_after_lost_fragments_and_ends_if_all_were_lost() {
+    // A probe finds the loss well before the transfer's timeout.
+    let after = |millis| Time::ZERO.after(Duration::from_millis(millis));
+    for (lost, arrives) in [(0..0, true), (40..60, true), (40..129, true), (0..129, false)] {
+        let mut sender = TestNode::new(SENDER, FIRST_BOOT);
+        let mut receiver = TestNode::new(RECEIVER, FIRST_BOOT);
+        sender.send_text(ANNOUNCED_BYTES);
+        sender.outbox.parcels.drain(lost.clone());
+
+        for now in [after(300), after(600)] {
+            sender.is_transferring(now);
+            while sender.deliver_to(&mut receiver) && receiver.deliver_to(&mut sender) {}
+        }
+        assert!(!sender.is_transferring(after(600)), "{lost:?}");
+        let lengths = receiver.machine.status().view;
+        let copies = lengths.as_array().expect("a list").iter().filter(|it| **it == ANNOUNCED_BYTES).count();
+        assert_eq!(copies, usize::from(arrives), "{lost:?}");
+    }
+}

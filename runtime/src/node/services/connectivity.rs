@@ -51,8 +51,8 @@ impl BrokenLinks {
         }
     }
 
-    /// Returns the refusal of a change that fails for these links, if there are any. The leader does not reach
-    /// the nodes in `down`.
+    /// Returns the refusal of a change that fails for these links, if there are any. The leader does not
+    /// reach the nodes in `down`.
     pub(super) fn refusal(&self, down: &[NodeId]) -> Option<Status> {
         if self.links.is_empty() {
             return None;
