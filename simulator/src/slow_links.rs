@@ -20,7 +20,7 @@ use crate::network::Delivery;
 pub(crate) struct LinkSpeed {
     bytes_per_second: u64,
     /// Only the links to this node are slow. `None`: all are.
-    to: Option<NodeId>,
+    pub(crate) to: Option<NodeId>,
 }
 
 impl LinkSpeed {

@@ -24,7 +24,7 @@ fn a_value_crosses_a_slow_link_about_once() {
 fn some_seeds_of_a_default_sweep_have_large_values() {
     let dir = folder("large-values-sweep");
     for algorithm in ALGORITHMS {
-        let tally = &report(&dir, &format!("sweep {algorithm} --seeds 24"))["tally"];
+        let tally = &report(&dir, &format!("sweep {algorithm} --seeds 8"))["tally"];
         assert!(tally["sometimes"]["large_values_on_slow_links"].as_u64() > Some(0), "{algorithm}: {tally}");
     }
 }

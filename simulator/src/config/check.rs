@@ -36,6 +36,10 @@ impl Config {
             self.check_scripted_call(call)?;
         }
         self.check_reconfigured_nodes(extra)?;
+        if let Some(node) = extra.slow_links.and_then(|speed| speed.to).filter(|node| node.0 > self.nodes) {
+            let why = format!("network.slow_links names {node}, and the nodes are n1 to n{}", self.nodes);
+            return Err(ConfigError::Nodes(why));
+        }
         self.check_probabilities()?;
         self.check_time_advances()?;
         self.check_ranges(extra)?;

@@ -10,9 +10,10 @@ type LargeRequest<N> = fn(ClientId, u64, usize, &mut Draws) -> <N as Node>::Requ
 /// Promises progress at the rate that slow links allow, when each call writes a large value. Pass it to
 /// [`Promise::with_large_values`](crate::Promise::with_large_values).
 ///
-/// One seed in eight then adds a run in which nodes crash and are partitioned, and some links stay slow
-/// after the heal. The calls must succeed within three times the time that their values need on a link, plus
-/// half of [`SERVES_WITHIN`](crate::Simulated::SERVES_WITHIN) and one timeout of a client for each node.
+/// Every eighth seed then adds a run in which some links are slow throughout. In its last phase, 24 calls
+/// must succeed within three times the time that their values and those of the open calls need on a link,
+/// plus one timeout of a client for each node. Half of these runs first have crashes or partitions. They
+/// also get half of [`SERVES_WITHIN`](crate::Simulated::SERVES_WITHIN), and the time for 24 missed values.
 ///
 /// Sizes are virtual. The links are scaled to the values, so 8 KiB test as much as a megabyte if the
 /// algorithm's limits are scaled too.

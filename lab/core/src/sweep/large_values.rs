@@ -37,17 +37,17 @@ impl Options {
         timed: &Config,
     ) -> Result<Option<(Config, Json)>, ConfigError> {
         let Some(scale) = (subject.table().large_values)() else { return Ok(None) };
-        let draws = &mut Draws::new(timed.seed, Site::Swarm, LARGE_VALUES_KEY, 0);
 
         // A user who chooses faults, a scenario or settings gets this run only by asking for it.
         let is_default_sweep = self.overrides.scenario.is_none()
             && self.overrides.set.is_empty()
             && subject.faults.iter().all(|fault| self.faults.contains(fault));
         let default_share = if is_default_sweep { DEFAULT_SHARE } else { 0.0 };
-        if !draws.chance(timed.extra().large_values_share.unwrap_or(default_share)) {
+        if !is_in_share(timed.seed, timed.extra().large_values_share.unwrap_or(default_share)) {
             return Ok(None);
         }
 
+        let draws = &mut Draws::new(timed.seed, Site::Swarm, LARGE_VALUES_KEY, 0);
         let (mut config, mut settings) = draw_run(subject, timed.seed, &self.faults, scale, draws);
         settings.extend(self.overrides.set.iter().cloned());
         let node_settings = configure(subject, &mut config, &settings).map_err(ConfigError::Nodes)?;
@@ -62,6 +62,13 @@ impl Options {
     }
 }
 
+/// Picks seeds at even distances, so that a short sweep has its share too.
+fn is_in_share(seed: u64, share: f64) -> bool {
+    let picked_below = |count: u64| (count as f64 * share).floor();
+    let position = seed % 1_000_000;
+    picked_below(position + 1) > picked_below(position)
+}
+
 /// Draws a configuration, and the settings that complete it.
 fn draw_run(
     subject: &Subject,
@@ -70,26 +77,38 @@ fn draw_run(
     scale: Scale,
     draws: &mut Draws,
 ) -> (Config, Vec<Override>) {
+    // Half of the runs have no fault, so that their deadline can be tight.
+    let mut chosen_faults = Vec::new();
+    if draws.chance(0.5) {
+        let sets: [&[Fault]; 3] = [&[Fault::Crash], &[Fault::Partition], &[Fault::Crash, Fault::Partition]];
+        let set = draws.pick(&sets).copied().unwrap_or_default();
+        chosen_faults.extend(set.iter().filter(|fault| faults.contains(fault)));
+    }
+
+    // The largest value takes `transfer` on a slow link. Smaller ones share a message, and the smallest are
+    // shorter than a piece. It takes more clients to fill a link with those.
     let mut pick = |among: &[u32]| draws.pick(among).copied().unwrap_or(1);
     let nodes = pick(&[3, 3, 4, 5]).max(subject.least_nodes);
-    let clients = pick(&[4, 12, 12]);
-
-    // The largest value takes `transfer` on a slow link. A quarter of the seeds have smaller ones, which
-    // share a message.
+    let fraction = pick(&[1, 1, 1, 1, 4, 20]);
+    let clients = if fraction > 4 { 40 } else { pick(&[4, 12, 12]) };
     let transfer = scale.slowest / pick(&[1, 1, 2, 4]);
     let bytes_per_second = (scale.bytes as f64 / transfer.as_secs_f64()).ceil() as u64;
-    let fraction = pick(&[1, 1, 1, 4]);
     let time_per_value = transfer / fraction;
     let slow_links = match pick(&[0, 0, 1, 2, 3]).min(nodes) {
         0 => bytes_per_second.to_string(),
         node => format!("{bytes_per_second} to n{node}"),
     };
 
-    // A client may first ask each of the nodes that are cut off.
+    // After faults, a node may lack all earlier values, and a client may first ask each node that is cut off.
+    // Without faults, the first phase lasts until its values are written, and only open calls are left over.
     let try_for = (4 * transfer).max(Duration::from_millis(400));
-    let values = 2 * WRITES + clients;
-    let within = subject.serves_within / 2 + try_for * nodes + time_per_value * values * CROSSINGS;
-    let safety = Duration::from_secs(1) + time_per_value * WRITES;
+    let mut safety = Duration::from_secs(1) + time_per_value * WRITES;
+    let mut within = try_for * nodes + time_per_value * (WRITES + clients) * CROSSINGS;
+    if chosen_faults.is_empty() {
+        safety += subject.serves_within;
+    } else {
+        within += subject.serves_within / 2 + time_per_value * WRITES * CROSSINGS;
+    }
 
     let base = Config::new(seed);
     let think = Duration::ZERO..Duration::from_millis(2);
@@ -105,11 +124,9 @@ fn draw_run(
     require_progress_under_load(&mut config.load);
 
     // A fault may last for most of the phase, so that a node misses many values.
-    for fault in [Fault::Crash, Fault::Partition] {
-        if faults.contains(&fault) && draws.chance(0.6) {
-            let strikes = Strikes { pause: safety / 16..safety / 2, lasts: safety / 8..safety };
-            config.nemesis.strikes.insert(fault, strikes);
-        }
+    for fault in chosen_faults {
+        let strikes = Strikes { pause: safety / 16..safety / 2, lasts: safety / 8..safety };
+        config.nemesis.strikes.insert(fault, strikes);
     }
 
     let mut settings = vec![
