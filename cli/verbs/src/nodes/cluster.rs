@@ -119,7 +119,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
 
     // Every check comes before the first write, so that a start that is refused changes no file.
     let Plan { config, edited } = plan(entry, args)?;
-    refuse_if_running(&config, &args.dir)?;
+    refuse_if_ports_are_used(&config)?;
     let mut launch = folder::launch(entry, &args.dir, &args.telemetry)?;
     if let Some(id) = args.replace_disk_of.map(NodeId) {
         config
@@ -169,8 +169,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     args.telemetry.record.as_deref().map_or(Ok(Exit::Holds), files::merge_folder)
 }
 
-/// Refuses a start whose nodes would fail, because a running node has one of their folders, or another
-/// program one of their ports.
+/// Refuses a start whose nodes would fail, because a running node has one of their folders.
 fn refuse_if_running(config: &Config, dir: &Path) -> Result<(), Failure> {
     let is_locked = |data: &Path| {
         let lock = fs::File::open(data.join("lock"));
@@ -183,7 +182,10 @@ fn refuse_if_running(config: &Config, dir: &Path) -> Result<(), Failure> {
             node.id
         )));
     }
+    Ok(())
+}
 
+fn refuse_if_ports_are_used(config: &Config) -> Result<(), Failure> {
     let addresses =
         config.nodes.iter().flat_map(|node| [Some(&node.listen), node.metrics.as_ref()]).flatten();
     let is_in_use =
@@ -215,6 +217,9 @@ fn plan(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) -> Re
     let Some(old) = old else {
         return writing(new_config(entry, shape, nodes, port.unwrap_or(DEFAULT_PORT)));
     };
+
+    // Advice about the folder's data must not concern a cluster that runs.
+    refuse_if_running(&old, dir)?;
     let algorithm = old.algorithm.as_deref().unwrap_or(entry.name());
     if algorithm != entry.name() || shape.nodes.is_some_and(|wanted| wanted != nodes) {
         let dir = dir.display();

@@ -8,7 +8,7 @@ use std::{
         atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed},
     },
     thread,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use synod_runtime::{Operation, Outcome};
@@ -61,6 +61,7 @@ impl Link {
 
     fn carry(&self, mut from: &TcpStream, mut to: &TcpStream) -> io::Result<()> {
         let mut buffer = vec![0; 1 << 16];
+        let mut free_at = Instant::now();
         loop {
             let count = from.read(&mut buffer)?;
             if count == 0 {
@@ -68,7 +69,12 @@ impl Link {
             }
             self.bytes.fetch_add(count, Relaxed);
             if self.is_slow.load(Relaxed) {
-                thread::sleep(Duration::from_secs(count as u64) / BYTES_PER_SECOND);
+                // A pause is longer than a chunk may need, so the link can make up for one.
+                free_at = free_at.max(Instant::now() - Duration::from_millis(20));
+                free_at += Duration::from_secs(count as u64) / BYTES_PER_SECOND;
+                while Instant::now() < free_at {
+                    synod_tests_child::pause_between_polls();
+                }
             }
             to.write_all(&buffer[..count])?;
         }
