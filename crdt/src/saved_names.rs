@@ -12,6 +12,7 @@ use serde::{
 };
 
 /// Offers `saved_names` for any struct. If the struct is not `Serialize`, the call goes to [`NotSaved`].
+#[doc(hidden)]
 #[derive(Debug)]
 pub struct Struct<'a, T>(pub &'a T);
 

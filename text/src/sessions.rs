@@ -66,7 +66,7 @@ impl Text {
     /// Gives the next edits this tag in place of a random one; see [`merge`](Text::merge). Draw it anew after
     /// each `new`, `load` or `clone`.
     ///
-    /// A simulation needs this to be deterministic, and so does a target on which `RandomState` is not random.
+    /// A deterministic simulation needs this, and so does a target on which `RandomState` is not random.
     pub fn begin_session(&mut self, tag: u32) {
         self.sessions.is_editing = false;
         self.sessions.next_tag = Some(tag);
