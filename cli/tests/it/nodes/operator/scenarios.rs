@@ -92,8 +92,11 @@ impl Nodes {
             if self.running.len() == 2 && self.running.contains_key(&4) && id != 4 {
                 // A busy machine may have had this server excluded just before the crash.
                 let status = || self.status_of(id);
-                let is_given_up =
-                    || ["alone", "joining", "outside"].map(Json::from).contains(&status()["role"]);
+                let is_given_up = || {
+                    ["alone", "head and tail", "joining", "outside"]
+                        .map(Json::from)
+                        .contains(&status()["role"])
+                };
                 super::until(|| status().to_string(), is_given_up);
             }
         }
