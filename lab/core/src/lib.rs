@@ -61,6 +61,7 @@ pub mod liars;
 // These modules search for violations and shrink them.
 pub mod node_knobs;
 pub mod draw;
+mod configure;
 pub mod counterexample;
 mod untimed_runs;
 pub mod sweep;

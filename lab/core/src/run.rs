@@ -5,15 +5,13 @@ use std::{cell::RefCell, time::Duration};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use synod_protocol::{Observer as _, Time, Violation};
-use synod_simulator::{
-    Config, ConfigError, Counting, Counts, Fault, Liveness, LivenessGoal, Override, Tally,
-};
+use synod_simulator::{Config, ConfigError, Counting, Counts, Liveness, LivenessGoal, Tally};
 use thiserror::Error;
 
+pub use crate::configure::configure;
 use crate::{
     draw::check_size,
     monitor::LinearizabilityMonitor,
-    node_knobs,
     promise::{CHECKER_STEPS, History, Judged, anomalies},
     round_trip::ShortTimers,
     series::SeriesRecorder,
@@ -119,30 +117,6 @@ pub fn spread_calls(config: &mut Config) {
     let LivenessGoal { operations, within } = config.liveness;
     let longest = within.mul_f64(f64::from(config.clients) / (2 * operations.max(1)) as f64);
     config.client.think = Duration::ZERO..think.min(longest).min(Duration::from_secs(10));
-}
-
-/// Changes a configuration as `--set` does, adapts it to the algorithm's fault model, and returns the
-/// settings of its nodes.
-///
-/// # Errors
-/// Fails if a setting is invalid, or the algorithm needs more nodes.
-pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override]) -> Result<Value, String> {
-    for (name, value) in overrides.iter().filter(|setting| !node_knobs::is_node_setting(setting)) {
-        config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
-    }
-
-    check_size(subject, config)?;
-    subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
-    config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
-    config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
-
-    // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example
-    // through a larger quorum.
-    let node_settings = node_knobs::defaults_with_overrides(subject, config, overrides)?;
-    // A run may restart nodes with changed settings. This validates those.
-    subject.table().mixing.new_settings(config, &node_settings)?;
-    config.tolerance.needed = config.tolerance.needed.max(subject.nodes_needed_to_serve(&node_settings));
-    Ok(node_settings)
 }
 
 /// Refuses a cluster that is too small for the algorithm, or larger than any run may be. Settings and

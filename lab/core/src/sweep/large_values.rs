@@ -9,9 +9,9 @@ use synod_simulator::{Client, Config, ConfigError, Draws, Fault, LivenessGoal, O
 
 use super::Options;
 use crate::{
+    configure::configure,
     load::{LARGE_VALUES_PREFIX, require_progress_under_load},
     promise::Scale,
-    run::configure,
     subject::Subject,
 };
 
