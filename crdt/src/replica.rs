@@ -360,7 +360,9 @@ impl<T: Document> Replica<T> {
     }
 
     fn others(&self) -> Vec<NodeId> {
-        self.config.members.iter().copied().filter(|member| *member != self.id).collect()
+        let mut others = self.config.members.clone();
+        others.retain(|member| *member != self.id);
+        others
     }
 
     /// Returns whether some member may lack an update that is here.
