@@ -20,7 +20,7 @@ use crate::explore::Explored;
 const REMOVER: NodeId = NodeId(2);
 
 impl Explored for Crdt {
-    type Memory = BoardWatch;
+    type Memory = Converge;
 
     fn scopes() -> Vec<Scope<CrdtNode>> {
         vec![
@@ -126,11 +126,11 @@ const RELAYED: &str = "a removal arrives by way of a third replica";
 /// Replicas with the same updates are equal, and each board shows what its updates mean.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
-pub struct BoardWatch {
+pub struct Converge {
     updates: Updates,
 }
 
-impl Watch<CrdtNode> for BoardWatch {
+impl Watch<CrdtNode> for Converge {
     const ALWAYS: &'static [&'static str] = &["Strong Convergence", MEANING];
     const SOMETIMES: &'static [&'static str] = &[LEARNED, ADD_WINS, WAITS, RELAYED, CONFLICT];
 
