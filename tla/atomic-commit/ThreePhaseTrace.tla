@@ -121,10 +121,11 @@ AllWereDown == /\ \A n \in Asked \cup {C} : HasAnswered(n) /\ n \in failed
 
 Outcome == IF Ev.commits THEN "committed" ELSE "aborted"
 
-\* As TotalFailure, and as LearnFrom for one that was down, by such answers.
+\* This is TotalFailure by such answers. A decision is final, so the code also adopts one as soon as an answer reports it,
+\* without waiting for the other answers, and passes it on.
 LearnHere(r) ==
-    /\ r \in up /\ r \in failed /\ Undecided(r)
-    /\ AllWereDown \/ \E said \in stands : said.state = Outcome
+    /\ r \in up /\ Undecided(r)
+    /\ (r \in failed /\ AllWereDown) \/ \E said \in stands : said.state = Outcome
     /\ rmState' = [rmState EXCEPT ![r] = Outcome]
     /\ turn' = [turn EXCEPT ![r] = "wait"]
     /\ UNCHANGED <<cState, up, failed, got, msgs>>

@@ -47,6 +47,15 @@ Waits(id) == \E r \in reads : r.id = id
 \* Replaces KnowsCall. If no earlier record has appended the call, no history has to be searched for it.
 QuickKnowsCall(s, call) == "first" \notin DOMAIN Ev /\ call \in Range(hist[s])
 
+\* The spec transfers a state in one step. The code sends a large one in pieces, and the first of them erases the
+\* server's own state. NothingIsLost checks that no chain needs that.
+DiscardState(s) ==
+    /\ IsJoining(s)
+    /\ hist' = [hist EXCEPT ![s] = <<>>]
+    /\ acked' = [acked EXCEPT ![s] = 0]
+    /\ copied' = [copied EXCEPT ![s] = 0]
+    /\ UNCHANGED <<master, epoch, handed, memory, wires, ghosts>>
+
 Act(s) ==
     \/ Is("Restart") /\ Restart(s)
     \/ Is("ClientRequest") /\ ClientRequest(s, Ev.call)
@@ -65,6 +74,7 @@ Act(s) ==
     \/ Is("Wipe") /\ Wipe(s)
     \/ Is("Configure") /\ Configure(s, Ev.epoch)
     \/ Is("SendState") /\ SendState(s)
+    \/ Is("DiscardState") /\ DiscardState(s)
     \/ Is("HandleState") /\ HandleState(s, Ev.index, Ev.clean)
     \/ Is("HandOver") /\ HandOver(s)
     \/ Is("SendJoined") /\ SendJoined(s)

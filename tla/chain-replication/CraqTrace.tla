@@ -60,6 +60,15 @@ FirstRequest(s) ==
     /\ UNCHANGED <<configs, base, named, epoch, acked, copied, handed, has, reads, updates, acks, states, joined,
                    answered, stale>>
 
+\* The spec transfers a state in one step. The code sends a large one in pieces, and the first of them erases the
+\* server's own state. NothingIsLost checks that no chain needs that.
+DiscardState(s) ==
+    /\ Chain!IsJoining(s)
+    /\ hist' = [hist EXCEPT ![s] = <<>>]
+    /\ acked' = [acked EXCEPT ![s] = 0]
+    /\ copied' = [copied EXCEPT ![s] = 0]
+    /\ UNCHANGED <<configs, base, named, epoch, handed, has, reads, updates, acks, states, joined, answered, stale>>
+
 ActChain(s) ==
     /\ \/ Is("Restart") /\ Chain!Restart(s)
        \/ Is("ClientRequest") /\ IF "first" \in DOMAIN Ev THEN FirstRequest(s) ELSE Chain!ClientRequest(s, Ev.call)
@@ -76,6 +85,7 @@ ActChain(s) ==
        \/ Is("Wipe") /\ Chain!Wipe(s)
        \/ Is("Configure") /\ Chain!Configure(s, Ev.epoch)
        \/ Is("SendState") /\ Chain!SendState(s)
+       \/ Is("DiscardState") /\ DiscardState(s)
        \/ Is("HandleState") /\ Chain!HandleState(s, Ev.index, Ev.clean)
        \/ Is("HandOver") /\ Chain!HandOver(s)
        \/ Is("SendJoined") /\ Chain!SendJoined(s)

@@ -102,10 +102,13 @@ Execute(it, value, slot) ==
                     ELSE it.eras,
           calls |-> (value[1] :> value[2]) @@ it.calls]
 
-\* The slots from this one on, too, that were not executed before.
-RECURSIVE Executed(_, _)
-Executed(it, slot) ==
-    IF slot > Len(decided') THEN it ELSE Executed(Execute(it, decided'[slot], slot), slot + 1)
+\* Executes these slots, too. One step may choose a whole window of them, so the recursion halves the range.
+RECURSIVE Executed(_, _, _)
+Executed(it, first, last) ==
+    LET middle == (first + last) \div 2
+    IN  IF first > last THEN it
+        ELSE IF first = last THEN Execute(it, decided'[first], first)
+        ELSE Executed(Executed(it, first, middle), middle + 1, last)
 
 \* The epochs that n executed slots tell of: up to this one; and the one that decides the next slot.
 LatestEpoch(n)  == Cardinality({k \in 1..Len(schedule'.eras) : schedule'.eras[k].from - Delay <= n})
@@ -201,7 +204,7 @@ Act(s) ==
 
 TraceNext == /\ l <= Len(Trace)
              /\ Act(Ev.node)
-             /\ schedule' = Executed(schedule, Len(decided) + 1)
+             /\ schedule' = Executed(schedule, Len(decided) + 1, Len(decided'))
              /\ needed' = IF "needed" \in DOMAIN Ev THEN [needed EXCEPT ![Ev.node] = Ev.needed] ELSE needed
              /\ Tells(Ev.node)
              /\ Post(Ev.node)

@@ -2,7 +2,7 @@
 //! read them. Only the spec of CRAQ has objects, so only there do actions name the object that a call is
 //! about.
 use serde_json::{Value as Json, json};
-use synod_chain_replication::{Body, ChainEvent, ChainMessage, Config, Persistent, Reads, View};
+use synod_chain_replication::{Body, ChainEvent, ChainMessage, Config, Persistent, Reads, Record, View};
 use synod_kv::{Command, Output, Store};
 use synod_protocol::{Caller, Effect, Event, Input};
 
@@ -133,6 +133,10 @@ fn actions(step: &NodeStep<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Js
                 Some(action)
             }),
             Effect::Send(_, ChainMessage { body, .. }) => send_action(body),
+            // A first piece that is also the last belongs to `HandleState`, which replaces the state anyway.
+            Effect::Persist(Record::Piece(piece)) if piece.number == 0 && piece.entries.is_none() => {
+                Some(json!({ "action": "DiscardState" }))
+            }
             _ => None,
         };
         actions.extend(action.map(|action| (at, action)));
@@ -187,9 +191,11 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, step: &NodeStep<'_, Chai
         }
         ChainEvent::Restored { index, .. } => {
             action["index"] = json!(index.0);
-            if let Some(Input::Message(_, ChainMessage { body: Body::State { index, .. }, .. })) = step.input
-            {
-                action["clean"] = json!(index.0);
+            let Some(Input::Message(_, message)) = step.input else { return Some(action) };
+            match &message.body {
+                Body::State { index, .. } => action["clean"] = json!(index.0),
+                Body::Piece(last_piece) => action["clean"] = json!(last_piece.index.0),
+                _ => {}
             }
         }
         ChainEvent::Configured { epoch, .. } => action["epoch"] = json!(epoch.0),
