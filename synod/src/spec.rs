@@ -1,8 +1,14 @@
 //! Tests against a TLA+ spec. Paths are relative to the package's folder, where Cargo runs tests.
-use std::{fmt::Write, ops::Range, path::Path};
+use std::{collections::BTreeMap, fmt::Write, ops::Range, path::Path};
 
 use synod_lab::conform::{Conforms, drawn::actions_of_seed};
 use synod_tla::{Followed, Module, SpecDir, Verdict, follow_with_details};
+
+/// The validator adds these actions by itself, so they show nothing about [`Conforms::actions`].
+const GENERIC_ACTIONS: [&str; 3] = ["Restart", "Crash", "Sync"];
+
+/// A required action must occur this often, so that the spec has judged it in more than one situation.
+const MIN_OCCURRENCES: usize = 5;
 
 /// Checks a module with the cfg of its name, as `synod spec FILE` does.
 ///
@@ -11,61 +17,124 @@ use synod_tla::{Followed, Module, SpecDir, Verdict, follow_with_details};
 /// says why.
 #[track_caller]
 pub fn check_spec(file: &str) {
-    let report = match Module::find(Path::new(file), None).and_then(|module| module.check(None)) {
+    check_module(Path::new(file));
+}
+
+/// Checks the default model of [`Conforms::SPEC`]. For `spec/Paxos`, that is `spec/MCPaxos.tla` if it exists,
+/// and otherwise `spec/Paxos.tla`, with the cfg of the same name.
+///
+/// The specs of Synod's own algorithms come with this crate. A copy in your package takes precedence.
+///
+/// # Panics
+/// It panics as [`check_spec`] does.
+#[track_caller]
+pub fn check_spec_of<A: Conforms>() {
+    let specs = specs_of::<A>();
+    let spec = specs.folder().join(format!("{}.tla", A::SPEC));
+    let model = spec.with_file_name(format!("MC{}", spec.file_name().unwrap_or_default().display()));
+
+    check_module(if model.is_file() { &model } else { &spec });
+}
+
+#[track_caller]
+fn check_module(file: &Path) {
+    let report = match Module::find(file, None).and_then(|module| module.check(None)) {
         Ok(report) => report,
         Err(error) => panic!("{error}"),
     };
-    if let Verdict::Violated(violation) = report.outcome.verdict {
-        let mut text = format!("{file}: {violation} is violated");
-        for (moment, number) in violation.story.iter().zip(1..) {
-            let _ = write!(
-                text,
-                "\n{number:>3} {}{}",
-                moment.action.as_deref().unwrap_or_default(),
-                lines(&moment.state)
-            );
+    let Verdict::Violated(violation) = report.outcome.verdict else { return };
+
+    let mut text = format!("{}: {violation} is violated", file.display());
+    for (state, number) in violation.story.iter().zip(1..) {
+        let _ = write!(text, "\n{number:>3} {}", state.action.as_deref().unwrap_or_default());
+        for (variable, value) in &state.state {
+            let _ = write!(text, "\n      {variable} = {value}");
         }
-        panic!("{text}");
     }
+    panic!("{text}");
 }
 
 /// Runs each of these seeds under faults, as [`sweep`](crate::sweep()) does, and validates its trace against
-/// the trace spec of [`Conforms::SPEC`].
+/// the trace spec of [`Conforms::SPEC`]. It finds the spec as [`check_spec_of`] does.
 ///
 /// # Panics
 /// The spec does not allow a step: with the seed, the step, the conjunct that is false, and the state of the
 /// spec. Or the trace spec cannot be read, or no run has an action.
 #[track_caller]
 pub fn validate<A: Conforms>(seeds: Range<u64>) {
-    let specs = SpecDir::at(Path::new(""));
-    let spec = A::SPEC;
-    let mut has_actions = false;
-    for seed in seeds {
-        let run = actions_of_seed::<A>(seed).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
-        let (steps, events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
-        has_actions |=
-            events.iter().any(|event| !["Restart", "Crash", "Sync"].iter().any(|it| event["action"] == *it));
-        // An event with the key `beyond` is outside what the spec covers.
-        let (rejected, details) =
-            match follow_with_details(&specs, spec, &run.constants, &events, &mut |_| ()) {
-                Ok((Followed::Rejected(rejected), details))
-                    if events[rejected.matched]["beyond"].is_null() =>
-                {
-                    (rejected, details)
-                }
-                // A run may leave the spec after a fault that the algorithm is not made for.
-                Ok(_) => continue,
-                Err(error) => panic!("seed {seed}: {error}"),
-            };
-        let step = steps[rejected.matched];
-        panic!("seed {seed}: {spec}.tla rejects step {step}: {}\n{}", rejected.why, details.join("\n"));
-    }
-    assert!(
-        has_actions,
-        "nothing was validated: there is no seed, or `Conforms::actions` names no action in any run"
-    );
+    validate_covering::<A>(seeds, &[]);
 }
 
-fn lines(state: &[(String, String)]) -> String {
-    state.iter().flat_map(|(variable, value)| ["\n      ", variable, " = ", value]).collect()
+/// Does what [`validate`] does, and requires that the runs take each of these actions at least five times. Any
+/// spec accepts a run in which little happens.
+///
+/// # Panics
+/// It panics as [`validate`] does, and if an action is too rare. Then the message has the count of each action.
+#[track_caller]
+pub fn validate_covering<A: Conforms>(seeds: Range<u64>, required_actions: &[&str]) {
+    let specs = specs_of::<A>();
+    let mut counts = BTreeMap::<String, usize>::new();
+    for seed in seeds {
+        for action in accepted_actions::<A>(&specs, seed) {
+            *counts.entry(action).or_default() += 1;
+        }
+    }
+
+    assert!(
+        counts.keys().any(|action| !GENERIC_ACTIONS.contains(&action.as_str())),
+        "nothing was validated: there is no seed, or `Conforms::actions` names no action in any run"
+    );
+    for action in required_actions {
+        let count = counts.get(*action).copied().unwrap_or_default();
+        assert!(
+            count >= MIN_OCCURRENCES,
+            "the runs take {action} {count} times, and not {MIN_OCCURRENCES}: check its spelling, or add seeds\n\
+             validated actions: {counts:?}"
+        );
+    }
+}
+
+/// Validates the run of one seed, and returns the name of each action that the spec has accepted.
+#[track_caller]
+fn accepted_actions<A: Conforms>(specs: &SpecDir, seed: u64) -> Vec<String> {
+    let run = match actions_of_seed::<A>(seed) {
+        Ok(run) => run,
+        Err(error) => panic!("seed {seed}: {error}"),
+    };
+    let (steps, mut events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
+
+    match follow_with_details(specs, A::SPEC, &run.constants, &events, &mut |_| ()) {
+        Ok((Followed::Accepted { .. }, _)) => {}
+        // A run may leave the spec at an event with the key `beyond`, which follows a fault that the algorithm
+        // is not made for.
+        Ok((Followed::Rejected(rejected), _)) if !events[rejected.matched]["beyond"].is_null() => {
+            events.truncate(rejected.matched);
+        }
+        Ok((Followed::Rejected(rejected), details)) => {
+            let step = steps[rejected.matched];
+            panic!(
+                "seed {seed}: {}.tla rejects step {step}: {}\n{}",
+                A::SPEC,
+                rejected.why,
+                details.join("\n")
+            );
+        }
+        Err(error) => panic!("seed {seed}: {error}"),
+    }
+
+    events.iter().filter_map(|event| event["action"].as_str()).map(str::to_owned).collect()
+}
+
+/// Returns the folder that [`Conforms::SPEC`] is relative to.
+#[track_caller]
+fn specs_of<A: Conforms>() -> SpecDir {
+    let is_in_package = Path::new(&format!("{}.tla", A::SPEC)).is_file();
+    if is_in_package || !A::IS_BUILT_IN {
+        return SpecDir::at(Path::new(""));
+    }
+
+    match SpecDir::unpack() {
+        Ok(specs) => specs,
+        Err(error) => panic!("{error}"),
+    }
 }

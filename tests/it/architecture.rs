@@ -256,13 +256,16 @@ const HARNESS: &str = "a harness drives any node, and knows no algorithm and no 
 const IN_TESTS: &[(&str, &[&str])] = &[
     // Any crate's tests may run it with the key–value store, and judge the history.
     ("*", &["protocol", "linearizability", "kv", "tests-child"]),
-    (FAMILY_LABS, &["lab-checks"]),
+    // Their examples use the library as a user does. Its default features build no algorithm.
+    (FAMILY_LABS, &["lab-checks", "synod"]),
+    // These crates have no lab crate, and check their specs themselves.
+    ("vector-clock", &["tla"]),
+    ("linearizability", &["tla"]),
     // One unit test needs the steps of some node.
     ("lab-core", &["raft"]),
     ("storage", &["storage-crash"]),
     ("protocol-codec-tests", &["protocol-codec"]),
-    // Plain values have their stateright models here.
-    ("model-check-tests", &["model-check", "vector-clock", "crdt"]),
+    ("model-check-tests", &["model-check"]),
     ("simulator-tests", &["simulator", "runtime-log"]),
     // The tests of spans need runs with faults.
     ("telemetry", &["simulator"]),
@@ -293,8 +296,8 @@ const RESERVED: &[(&str, &[&str], &str)] = &[
     ),
     (
         "stateright",
-        &["model-check", "model-check-tests", "synod"],
-        "only `model-check` calls it, and `synod` re-exports it",
+        &["model-check", "model-check-tests", "synod", "vector-clock", "linearizability"],
+        "only `model-check` and the tests of plain values call it, and `synod` re-exports it",
     ),
 ];
 
@@ -351,6 +354,7 @@ fn each_kind_of_wrong_dependency_is_refused() {
         ("synod-cli -> tokio-stream", "a part of a reserved name"),
         ("synod-simulator -> opentelemetry-proto", "a name that is reserved for another crate"),
         ("synod-cli => stateright", "a reserved name, in tests"),
+        ("synod-vector-clock -> stateright", "a reserved name, outside the tests that may use it"),
         ("synod-film -> synod-raft", "a picture for one algorithm"),
         ("synod-tla -> synod-raft", "a spec and the code that it is about"),
         ("synod-tla -> synod-lab", "a spec and the lab, outside its tests"),
@@ -471,7 +475,9 @@ fn breach(edge: &Edge<'_>) -> Option<String> {
     let is_part_of =
         |name: &str| edge.to.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'));
     if let Some((name, owners, why)) = RESERVED.iter().find(|(name, ..)| is_part_of(name)) {
-        return (!owners.contains(&from)).then(|| format!("only {owners:?} may name {name}: {why}"));
+        if !owners.contains(&from) {
+            return Some(format!("only {owners:?} may name {name}: {why}"));
+        }
     }
     let allowed = edge.in_tests || rule.others == ANY || rule.others.contains(&edge.to);
     (!allowed).then(|| format!("{from} needs no more than {:?}", rule.others))

@@ -2,12 +2,20 @@
 //!
 //! No central test sweeps or model-checks all algorithms, because it would compile them all. So this test
 //! reads the lab crates' sources.
-use synod_lab::{ALGORITHM_NAMES, ALGORITHMS};
+use synod_lab::{ALGORITHM_NAMES, ALGORITHMS, Entry};
 
 use crate::files::{File, files};
 
-/// These algorithms also run under stateright's own checker.
-const UNDER_STATERIGHT: [&str; 7] = ["raft", "paxos", "2pc", "chain", "crdt", "broadcast", "mapreduce"];
+/// The lab crate of each of these families has the [`EXAMPLES`].
+const MAIN_FAMILIES: [&str; 6] = ["raft", "paxos", "atomic-commit", "chain-replication", "crdt", "mapreduce"];
+
+/// Each example is a file, with the functions that it must call for every algorithm of its family.
+const EXAMPLES: [(&str, &[&str]); 4] = [
+    ("faults", &["Sweep::new"]),
+    ("stateright", &["scope_model"]),
+    ("spec", &["check_spec_of", "validate_covering"]),
+    ("traces", &["record_spans"]),
+];
 
 #[test]
 fn the_list_spells_each_name_as_its_algorithm_does() {
@@ -18,7 +26,7 @@ fn the_list_spells_each_name_as_its_algorithm_does() {
 #[test]
 fn every_algorithm_has_its_tests_and_mutants() {
     let Some(files) = files() else { return };
-    let lacks = ALGORITHMS.iter().flat_map(|entry| lacks(files, entry.name(), entry.check.is_some()));
+    let lacks = ALGORITHMS.iter().flat_map(|entry| lacks(files, entry));
     let lacks: Vec<_> = lacks.collect();
     assert!(lacks.is_empty(), "\n{}", lacks.join("\n"));
 }
@@ -29,44 +37,36 @@ fn a_missing_test_or_file_of_mutants_is_named() {
     let without = |name: &str, text: &str| {
         let mut files = files.to_vec();
         files.iter_mut().for_each(|file| file.text = file.text.replace(text, ""));
-        lacks(&files, name, true).join("\n")
+        lacks(&files, ALGORITHMS.iter().find(|entry| entry.name() == name).unwrap()).join("\n")
     };
-    assert!(without("paxos", "sweep_holds::<Paxos>").contains("call `sweep_holds::<Paxos>`"));
-    assert_eq!(without("multipaxos", "sweep_holds::<Paxos>"), "");
+    assert!(without("abd", "sweep_holds::<Abd>").contains("call `sweep_holds::<Abd>`"));
+    assert!(without("paxos", "Sweep::new::<Paxos>").contains("faults.rs must call `Sweep::new::<Paxos>`"));
+    assert_eq!(without("multipaxos", "Sweep::new::<Paxos>"), "");
     assert!(without("2pc", "scopes_are_as_pinned").contains("`scopes_are_as_pinned::<Commit<TwoPhase>>`"));
-    assert!(without("crdt", "stateright_finds").contains("`stateright_finds_the_pinned_count::<Crdt>`"));
+    assert!(without("basic-raft", "scope_model").contains("`scope_model::<BasicRaft>`"));
     assert!(without("paxos", "[[mutant]]").contains("paxos/mutants/paxos.toml"));
     assert!(without("3pc", "\"3pc\"\n").contains("atomic-commit/mutants/3pc.toml"));
 }
 
 /// Returns a line for each thing that the algorithm lacks.
-fn lacks(files: &[File], name: &str, is_explored: bool) -> Vec<String> {
+fn lacks(files: &[File], entry: &Entry) -> Vec<String> {
+    let name = entry.name();
     let Some((folder, algorithm)) = find(files, name) else {
         return vec![format!(
             "{name}: its listing in lab/src/lib.rs leads to no `Entry::of::<…>` in a lab crate's lib.rs"
         )];
     };
+
     let mut lacks = Vec::new();
-    let tests = format!("{folder}/tests/");
-    let calls = |function: &str| {
+    for (tests, function) in required_calls(entry, folder) {
         let call = format!("{function}::<{algorithm}>(");
         let mut lines =
             files.iter().filter(|file| file.path.starts_with(&tests)).flat_map(|file| file.text.lines());
-        lines.any(|line| line.contains(&call) && !line.trim_start().starts_with("//"))
-    };
-    let stateright = UNDER_STATERIGHT.contains(&name).then_some("stateright_finds_the_pinned_count");
-    for check in ["sweep_holds", "sweep_reaches_every_goal"].into_iter().chain(stateright) {
-        if !calls(check) {
-            lacks.push(format!("{name}: a test in {tests} must call `{check}::<{algorithm}>`"));
+        if !lines.any(|line| line.contains(&call) && !line.trim_start().starts_with("//")) {
+            lacks.push(format!("{name}: a test in {tests} must call `{function}::<{algorithm}>`"));
         }
     }
-    for check in ["smallest_scope_holds", "scopes_are_as_pinned"] {
-        if is_explored && !calls(check) {
-            lacks.push(format!(
-                "{name}: a test in {tests} must call `{check}::<{algorithm}>`, or the entry must end in `.unexplored()`"
-            ));
-        }
-    }
+
     // A file with the mutants of several algorithms names the algorithm in each mutant.
     let mutants = format!("{}/mutants/", folder.split('/').next().unwrap_or_default());
     let own = format!("{mutants}{name}.toml");
@@ -77,6 +77,37 @@ fn lacks(files: &[File], name: &str, is_explored: bool) -> Vec<String> {
         lacks.push(format!("{name}: {own} must have a mutant"));
     }
     lacks
+}
+
+/// Returns the functions that the tests of an algorithm must call, each with its file or folder.
+fn required_calls(entry: &Entry, lab_folder: &str) -> Vec<(String, &'static str)> {
+    let tests = format!("{lab_folder}/tests/");
+    let mut calls = vec![(tests.clone(), "sweep_reaches_every_goal")];
+    if entry.check.is_some() {
+        calls.extend([(tests.clone(), "smallest_scope_holds"), (tests.clone(), "scopes_are_as_pinned")]);
+    }
+
+    let family = lab_folder.split('/').next().unwrap_or_default();
+    if !MAIN_FAMILIES.contains(&family) {
+        calls.push((tests, "sweep_holds"));
+        return calls;
+    }
+
+    // `chain-raft` has its own examples, so that the tests of the chain need not build Raft.
+    let folder = if entry.name() == "chain-raft" { lab_folder.to_owned() } else { format!("{family}/lab") };
+    for (example, functions) in EXAMPLES {
+        let applies = match example {
+            "stateright" => entry.check.is_some(),
+            "spec" => entry.spec.is_some(),
+            _ => true,
+        };
+        if applies {
+            calls.extend(
+                functions.iter().map(|function| (format!("{folder}/tests/it/{example}.rs"), *function)),
+            );
+        }
+    }
+    calls
 }
 
 /// Finds the folder of an algorithm's lab crate, and the algorithm's type as that crate writes it.

@@ -80,7 +80,7 @@ pub(crate) const SCHEDULED_STEPS: &[Step] = &[
     Step { name: "mutants", asks: "are three planted bugs caught? (the commit picks them)", run: mutants },
     Step {
         name: "labs",
-        asks: "do four labs give only their solutions all points, and do the grader's tests pass?",
+        asks: "do five labs give only their solutions all points, and do the grader's tests pass?",
         run: labs::fixed_set,
     },
     Step {

@@ -384,7 +384,7 @@ fn a_student_is_served_no_answer_and_no_source() {
         "paxos/src/single/proposer.rs",
         "teaching/courses/lease-lock/spec/solution.tla",
         "tla/linearizability/Wgl.tla",
-        "model-check/tests/it/wgl.rs",
+        "linearizability/tests/it/stateright.rs",
     ] {
         has_all(&site.ask(path, ""), &[" 403 ", "synod learn --answers"]);
     }

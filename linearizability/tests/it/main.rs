@@ -1,4 +1,7 @@
 //! Tests the checker against known verdicts, a brute-force search, and malformed input.
+mod stateright;
+mod spec;
+
 mod blame;
 mod brute_force;
 mod columns;

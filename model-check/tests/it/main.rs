@@ -10,10 +10,6 @@
 mod symmetry;
 mod toys;
 mod walks;
-mod exhaustive;
-mod wgl;
-mod vector_clock;
-mod last_writer_wins;
 
 #[cfg(feature = "stateright")]
 use std::time::Duration;

@@ -21,43 +21,10 @@ use crate::conform::{
 const RUNS: Runs =
     Runs { seeds: 8, cluster_sizes: &[4, 6], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 
-/// These actions of the TLA+ spec must occur in the traces, because any spec accepts a run in which little
-/// happens.
-///
-/// The tail answers updates (`Commit`). The master removes servers (`Exclude`), and a server adopts the new
-/// chain (`Configure`). A read arrives (`AskRead`), and waits until the master has confirmed that the chain
-/// is current (`AskMaster`, `Confirm`).
-const REQUIRED_ACTIONS: &[&str] = &[
-    "Restart",
-    "ClientRequest",
-    "SendUpdate",
-    "HandleUpdate",
-    "Commit",
-    "HandleAck",
-    "Exclude",
-    "Configure",
-    "AskRead",
-    "AskMaster",
-    "Confirm",
-    "AnswerReads",
-];
-
 /// The master lets a server join (`Admit`). The tail sends it the state, and then answers only what both have
 /// (`HandOver`). Finally the master appends the server to the chain (`Promote`).
 const REQUIRED_JOIN_ACTIONS: &[&str] =
     &["Exclude", "Admit", "SendState", "HandleState", "HandOver", "SendJoined", "Promote"];
-
-#[test]
-#[ignore = "slow"]
-fn runs_of_a_chain_are_behaviours_of_the_spec() {
-    assert_runs_conform::<Chain>(&RUNS, REQUIRED_ACTIONS);
-}
-
-#[test]
-#[ignore = "slow"]
-fn runs_of_craq_are_behaviours_of_the_spec() {
-    assert_runs_conform::<Craq>(&RUNS, REQUIRED_ACTIONS);
-}
 
 /// The master often takes a live server for dead, so servers are excluded and join again. Updates carry at
 /// most two entries.

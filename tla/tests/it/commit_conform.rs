@@ -1,24 +1,12 @@
-//! Trace validation of atomic commit: the TLA+ specs accept the traces of simulated runs under faults, and
-//! reject corrupted traces.
-use std::time::Duration;
-
+//! The TLA+ specs of atomic commit reject corrupted traces.
 use serde_json::{Value as Json, json};
-use synod_atomic_commit::{Config, paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
-use synod_lab::{atomic_commit::Commit, conform::Conforms};
-use synod_protocol::Node;
+use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
+use synod_lab::atomic_commit::Commit;
 use synod_simulator::Fault;
 
 use crate::conform::{
-    Corruptions, Runs, assert_corruptions_rejected, assert_runs_conform_for_duration, find_event_from,
-    has_action, move_event,
+    Corruptions, Runs, assert_corruptions_rejected, find_event_from, has_action, move_event,
 };
-
-/// The actions that the runs of all three protocols must take.
-///
-/// A participant votes yes in `Prepare` and no in `Refuse`, and gets the decision in `Learn`. The coordinator
-/// drops it in `Forget`.
-const COMMON_REQUIRED_ACTIONS: &[&str] =
-    &["Restart", "Begin", "Prepare", "Refuse", "Decide", "Learn", "HandleAck", "Forget"];
 
 const RUNS_TO_CORRUPT: Runs = Runs {
     seeds: 3,
@@ -27,61 +15,6 @@ const RUNS_TO_CORRUPT: Runs = Runs {
     faults: &[Fault::Loss, Fault::Crash],
     max_events: 500,
 };
-
-#[derive(Clone, Copy)]
-struct RunSize {
-    operations: u64,
-    max_events: usize,
-}
-
-/// Validates runs that must take these actions and the common ones. The runs last twenty seconds, so that
-/// crashes hit open calls.
-fn assert_long_runs_conform<A: Conforms<Node: Node<Config = Config>>>(
-    size: RunSize,
-    required_actions: &[&str],
-) {
-    let RunSize { operations, max_events } = size;
-    let runs = Runs { seeds: 8, cluster_sizes: &[3, 5], operations, faults: A::FAULTS, max_events };
-    assert_runs_conform_for_duration::<A>(
-        &runs,
-        Duration::from_secs(20),
-        A::config,
-        &[COMMON_REQUIRED_ACTIONS, required_actions].concat(),
-    );
-}
-
-#[test]
-#[ignore = "slow"]
-fn runs_of_two_phase_commit_are_behaviours_of_the_spec() {
-    // A prepared participant inquires about the decision in `Ask`, and `Tell` answers. `SendAgain` repeats
-    // the commit message.
-    let required_actions = ["HandleVote", "Ask", "Tell", "PresumeAbort", "SendAgain"];
-    assert_long_runs_conform::<Commit<TwoPhase>>(
-        RunSize { operations: 120, max_events: 2_500 },
-        &required_actions,
-    );
-}
-
-#[test]
-#[ignore = "slow"]
-fn runs_of_three_phase_commit_are_behaviours_of_the_spec() {
-    let required_actions = ["Crash", "HandleVote", "StartPreCommit", "PreCommit", "HandlePreAck"];
-    assert_long_runs_conform::<Commit<ThreePhase>>(
-        RunSize { operations: 120, max_events: 2_500 },
-        &required_actions,
-    );
-}
-
-/// Three acceptors for each participant of each call make for long runs of few calls.
-#[test]
-#[ignore = "slow"]
-fn runs_of_paxos_commit_are_behaviours_of_the_spec() {
-    let required_actions = ["Accept", "Promise", "StartBallot", "Propose", "Ask", "SendAgain"];
-    assert_long_runs_conform::<Commit<PaxosCommit>>(
-        RunSize { operations: 40, max_events: 1_200 },
-        &required_actions,
-    );
-}
 
 #[test]
 #[ignore = "slow"]

@@ -27,8 +27,7 @@ fn tags_only_setup<C>(runs: &Runs, config: C) -> RunSetup<C> {
 
 #[test]
 #[ignore = "slow"]
-fn runs_under_all_faults_are_behaviours_of_the_spec() {
-    assert_runs_conform_with_setup::<Crdt>(&RUNS, &tags_only_setup(&RUNS, Crdt::config), REQUIRED_ACTIONS);
+fn runs_that_send_whole_states_are_behaviours_of_the_spec() {
     // So few deltas are kept that the whole state is often sent. A `Probe` is an empty interval for a silent
     // peer.
     let one_delta_kept = |nodes| Config { most_kept: 1, ..Crdt::config(nodes) };

@@ -1,44 +1,16 @@
-//! Trace validation of MapReduce: the TLA+ spec accepts the traces of simulated runs under faults, and
-//! rejects corrupted traces.
-use std::time::Duration;
-
+//! The TLA+ spec of MapReduce rejects corrupted traces, and follows a true one without branching.
 use serde_json::Value as Json;
-use synod_lab::{Algorithm, mapreduce::MapReduce};
+use synod_lab::mapreduce::MapReduce;
 use synod_simulator::Fault;
 
 use crate::conform::{
-    Corruptions, Runs, assert_corruptions_rejected, assert_runs_conform_for_duration, duplicate_next_action,
-    find_event_from, has_action, move_event, validate_without_branching,
+    Corruptions, Runs, assert_corruptions_rejected, duplicate_next_action, find_event_from, has_action,
+    move_event, validate_without_branching,
 };
 
 /// Each of the six runs has faults for up to 60 client calls, and its trace is cut off after 600 events.
 const RUNS: Runs =
     Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 600 };
-
-#[test]
-#[ignore = "slow"]
-fn runs_under_all_faults_are_behaviours_of_the_spec() {
-    // The runs together must contain each of these actions at least five times.
-    const REQUIRED_ACTIONS: &[&str] = &[
-        "Accept",
-        "Assign",
-        "Commit",
-        "Kill",
-        "LoseWorker",
-        "Restart",
-        "Begin",
-        "Read",
-        "CarryOut",
-        "Fail",
-        "Forget",
-    ];
-    assert_runs_conform_for_duration::<MapReduce>(
-        &RUNS,
-        Duration::from_secs(20),
-        MapReduce::config,
-        REQUIRED_ACTIONS,
-    );
-}
 
 /// Each event has exactly one successor state, so the validation time depends only on the length of the run.
 #[test]

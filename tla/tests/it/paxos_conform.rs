@@ -12,8 +12,8 @@ use synod_simulator::Fault;
 
 use crate::conform::{
     Corruptions, RunSetup, Runs, assert_corruptions_rejected, assert_corruptions_rejected_with_setup,
-    assert_runs_conform, assert_runs_conform_with_config, assert_runs_conform_with_setup, find_event_from,
-    has_action, increment_field, move_event, validate_without_branching,
+    assert_runs_conform_with_config, assert_runs_conform_with_setup, find_event_from, has_action,
+    increment_field, move_event, validate_without_branching,
 };
 
 /// No client of a run asks for this value.
@@ -22,19 +22,6 @@ const UNREQUESTED_VALUE: &str = "c99#1";
 /// Each of the six runs has faults for up to 60 client calls, and its trace is cut off after 1,500 events.
 const MULTI_PAXOS_RUNS: Runs =
     Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
-
-#[test]
-fn runs_of_single_decree_paxos_are_behaviours_of_the_spec() {
-    let runs = Runs {
-        seeds: 12,
-        cluster_sizes: &[3, 5],
-        operations: 30,
-        faults: &Fault::DEFAULT,
-        max_events: 1_000,
-    };
-    let required_actions = ["Restart", "Phase1a", "Phase1b", "Phase2a", "Phase2b"];
-    assert_runs_conform::<Paxos>(&runs, &required_actions);
-}
 
 /// Once a value is chosen, only a restarted node begins a ballot: it takes minutes until there are enough to
 /// corrupt.
@@ -59,23 +46,6 @@ fn corrupted_traces_of_single_decree_paxos_are_rejected() {
     };
     let setup = RunSetup { time: Duration::from_secs(120), ..runs.setup_with(Paxos::config) };
     assert_corruptions_rejected_with_setup::<Paxos>(&runs, &setup, &corruptions);
-}
-
-#[test]
-#[ignore = "slow"]
-fn runs_of_multi_paxos_are_behaviours_of_the_spec() {
-    let required_actions = [
-        "Restart",
-        "Prepare",
-        "Promise",
-        "HandlePromise",
-        "BecomeLeader",
-        "Propose",
-        "Choose",
-        "Learn",
-        "AnswerReads",
-    ];
-    assert_runs_conform::<MultiPaxos>(&MULTI_PAXOS_RUNS, &required_actions);
 }
 
 /// The logs are compacted all the time, messages are small, and the phase 2 quorum is not a majority.

@@ -15,8 +15,7 @@ use synod_simulator::Fault;
 use synod_tla::{Original, SpecDir};
 
 use crate::conform::{
-    RunSetup, Runs, assert_runs_conform, assert_runs_conform_with_setup, find_event_from, has_action,
-    record_trace,
+    RunSetup, Runs, assert_runs_conform_with_setup, find_event_from, has_action, record_trace,
 };
 
 /// These settings slow the disks down, and make membership changes, leadership transfers, crashes and disk
@@ -47,22 +46,6 @@ fn with_all_features(nodes: u32) -> Settings {
     settings.follower_reads = true;
     settings.session_timeout = Some(Duration::from_millis(700));
     settings
-}
-
-#[test]
-#[ignore = "slow"]
-fn default_runs_under_all_faults_are_behaviours_of_the_spec() {
-    let runs = Runs {
-        seeds: 3,
-        cluster_sizes: &[3, 5, 1],
-        operations: 60,
-        faults: &Fault::WITH_WIPE,
-        max_events: 1_500,
-    };
-    // `Sync` is an fsync, and `Stored` is the message by which a leader learns that its own entries are
-    // durable.
-    let required_actions = ["Sync", "HandleStored", "HandleHeartbeat", "AnswerReads"];
-    assert_runs_conform::<FullRaft>(&runs, &required_actions);
 }
 
 /// Validates busy runs without leases, after one more change of the settings.

@@ -1,4 +1,7 @@
 //! Clocks against the definition of "happened before", their laws, and bad input.
+mod stateright;
+mod spec;
+
 mod bad_input;
 mod causal;
 mod happened_before;

@@ -1,10 +1,14 @@
 //! Two-phase commit, three-phase commit and Paxos Commit under the simulator and the model checker.
 //!
-//! The files in `scopes/` pin the expected state counts. stateright, an independent model checker, must
-//! agree.
+//! The files in `scopes/` pin the expected state counts.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks as checks;
+
+mod faults;
+mod stateright;
+mod spec;
+mod traces;
 
 mod coordinator;
 mod coordinator_mishaps;
@@ -14,11 +18,6 @@ mod managers;
 mod one_is_down;
 mod span_names;
 mod spans;
-
-#[test]
-fn a_sweep_of_two_phase_holds() {
-    checks::sweep_holds::<Commit<TwoPhase>>();
-}
 
 #[test]
 #[ignore = "slow"]
@@ -38,16 +37,6 @@ fn the_smallest_scope_of_two_phase_holds() {
 }
 
 #[test]
-fn stateright_finds_the_pinned_count_of_two_phase() {
-    checks::stateright_finds_the_pinned_count::<Commit<TwoPhase>>(include_str!("../../scopes/2pc.toml"));
-}
-
-#[test]
-fn a_sweep_of_three_phase_holds() {
-    checks::sweep_holds::<Commit<ThreePhase>>();
-}
-
-#[test]
 #[ignore = "slow"]
 fn a_long_sweep_of_three_phase_reaches_every_goal() {
     checks::sweep_reaches_every_goal::<Commit<ThreePhase>>();
@@ -62,11 +51,6 @@ fn the_scopes_of_three_phase_are_as_pinned() {
 #[test]
 fn the_smallest_scope_of_three_phase_holds() {
     checks::smallest_scope_holds::<Commit<ThreePhase>>(include_str!("../../scopes/3pc.toml"));
-}
-
-#[test]
-fn a_sweep_of_paxos_commit_holds() {
-    checks::sweep_holds::<Commit<PaxosCommit>>();
 }
 
 #[test]

@@ -7,22 +7,9 @@ use synod_atomic_commit::{
 use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks::{TracedRun, run_size, spans, traced_runs};
 use synod_protocol::Node;
-use synod_simulator::Fault;
-use synod_telemetry::{
-    attribute::key,
-    span::{Kind, Span},
-};
+use synod_telemetry::{attribute::key, span::Span};
 
 type Algo = Commit<TwoPhase>;
-
-#[test]
-fn every_message_is_a_span() {
-    let (spans, outcome) = spans::<Algo>(1, &run_size(5, 60, 10), &Fault::DEFAULT);
-    let count =
-        |kind| spans.traces.iter().flat_map(|trace| &trace.spans).filter(|span| span.kind == kind).count();
-    assert_eq!(count(Kind::Producer) as u64, outcome.counts.sent + outcome.counts.duplicated);
-    assert_eq!(count(Kind::Consumer) as u64, outcome.counts.delivered);
-}
 
 #[test]
 fn a_transaction_is_one_trace() {

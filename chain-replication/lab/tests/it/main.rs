@@ -2,14 +2,14 @@
 use synod_chain_replication_lab::chain::{Chain, Craq};
 use synod_lab_checks as checks;
 
+mod faults;
+mod stateright;
+mod spec;
+mod traces;
+
 mod span_names;
 mod settings;
 mod spans;
-
-#[test]
-fn a_sweep_of_chain_holds() {
-    checks::sweep_holds::<Chain>();
-}
 
 #[test]
 #[ignore = "slow"]
@@ -26,16 +26,6 @@ fn the_scopes_of_chain_are_as_pinned() {
 #[test]
 fn the_smallest_scope_of_chain_holds() {
     checks::smallest_scope_holds::<Chain>(include_str!("../../scopes/chain.toml"));
-}
-
-#[test]
-fn stateright_finds_the_pinned_count_of_chain() {
-    checks::stateright_finds_the_pinned_count::<Chain>(include_str!("../../scopes/chain.toml"));
-}
-
-#[test]
-fn a_sweep_of_craq_holds() {
-    checks::sweep_holds::<Craq>();
 }
 
 #[test]

@@ -2,15 +2,13 @@
 use synod_chain_replication_raft_lab::chain_raft::ChainRaft;
 use synod_lab_checks as checks;
 
+mod faults;
+mod traces;
+
 mod composed_node;
 mod old_master;
 #[cfg(feature = "nodes")]
 mod restore;
-
-#[test]
-fn a_sweep_of_chain_raft_holds() {
-    checks::sweep_holds::<ChainRaft>();
-}
 
 #[test]
 #[ignore = "slow"]

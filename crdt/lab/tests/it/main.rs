@@ -4,13 +4,14 @@
 use synod_crdt_lab::crdt::Crdt;
 use synod_lab_checks as checks;
 
+mod faults;
+mod stateright;
+mod spec;
+mod traces;
+
+mod last_writer_wins;
 mod span_names;
 mod types;
-
-#[test]
-fn a_sweep_of_crdt_holds() {
-    checks::sweep_holds::<Crdt>();
-}
 
 #[test]
 #[ignore = "slow"]
@@ -27,9 +28,4 @@ fn the_scopes_of_crdt_are_as_pinned() {
 #[test]
 fn the_smallest_scope_of_crdt_holds() {
     checks::smallest_scope_holds::<Crdt>(include_str!("../../scopes/crdt.toml"));
-}
-
-#[test]
-fn stateright_finds_the_pinned_count_of_crdt() {
-    checks::stateright_finds_the_pinned_count::<Crdt>(include_str!("../../scopes/crdt.toml"));
 }

@@ -1,18 +1,17 @@
 //! MapReduce under the simulator and the model checker.
 //!
-//! `scopes/mapreduce.toml` pins the state count of each scope, and Stateright, an independent checker, must
-//! agree.
+//! `scopes/mapreduce.toml` pins the state count of each scope.
 use synod_lab_checks as checks;
 use synod_mapreduce_lab::mapreduce::MapReduce;
+
+mod faults;
+mod stateright;
+mod spec;
+mod traces;
 
 mod course;
 mod span_names;
 mod under_load;
-
-#[test]
-fn a_sweep_of_mapreduce_holds() {
-    checks::sweep_holds::<MapReduce>();
-}
 
 #[test]
 #[ignore = "slow"]
@@ -29,9 +28,4 @@ fn the_scopes_of_mapreduce_are_as_pinned() {
 #[test]
 fn the_smallest_scope_of_mapreduce_holds() {
     checks::smallest_scope_holds::<MapReduce>(include_str!("../../scopes/mapreduce.toml"));
-}
-
-#[test]
-fn stateright_finds_the_pinned_count_of_mapreduce() {
-    checks::stateright_finds_the_pinned_count::<MapReduce>(include_str!("../../scopes/mapreduce.toml"));
 }

@@ -3,14 +3,14 @@ use synod_lab_checks as checks;
 use synod_lab_core::Fault;
 use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};
 
+mod faults;
+mod stateright;
+mod spec;
+mod traces;
+
 mod clients;
 mod quorums;
 mod span_names;
-
-#[test]
-fn a_sweep_of_paxos_holds() {
-    checks::sweep_holds::<Paxos>();
-}
 
 #[test]
 #[ignore = "slow"]
@@ -27,16 +27,6 @@ fn the_scopes_of_paxos_are_as_pinned() {
 #[test]
 fn the_smallest_scope_of_paxos_holds() {
     checks::smallest_scope_holds::<Paxos>(include_str!("../../scopes/paxos.toml"));
-}
-
-#[test]
-fn stateright_finds_the_pinned_count_of_paxos() {
-    checks::stateright_finds_the_pinned_count::<Paxos>(include_str!("../../scopes/paxos.toml"));
-}
-
-#[test]
-fn a_sweep_of_multi_paxos_holds() {
-    checks::sweep_holds::<MultiPaxos>();
 }
 
 #[test]

@@ -1,16 +1,11 @@
 //! Runs Figure 2's Raft under the simulator and the model checker.
 //!
-//! The files in `scopes/` pin the expected state counts.
+//! The files in `scopes/` pin the expected state counts. `raft/lab/tests/it` has the examples for both Rafts.
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
 use synod_raft_basic_lab::basic_raft::BasicRaft;
-
-#[test]
-fn a_sweep_of_basic_raft_holds() {
-    checks::sweep_holds::<BasicRaft>();
-}
 
 #[test]
 #[ignore = "slow"]

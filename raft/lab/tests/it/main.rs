@@ -1,18 +1,18 @@
 //! Raft under the simulator and the model checker.
 //!
-//! The files in `scopes/` pin the expected state counts, which stateright must confirm.
+//! The files in `scopes/` pin the expected state counts.
 use synod_lab_checks as checks;
 use synod_raft_lab::raft::FullRaft;
+
+mod faults;
+mod stateright;
+mod spec;
+mod traces;
 
 mod compat;
 mod old_disk;
 mod runs;
 mod spans;
-
-#[test]
-fn a_sweep_of_raft_holds() {
-    checks::sweep_holds::<FullRaft>();
-}
 
 #[test]
 #[ignore = "slow"]
@@ -29,11 +29,6 @@ fn the_scopes_of_raft_are_as_pinned() {
 #[test]
 fn the_smallest_scope_of_raft_holds() {
     checks::smallest_scope_holds::<FullRaft>(include_str!("../../scopes/raft.toml"));
-}
-
-#[test]
-fn stateright_finds_the_pinned_count_of_raft() {
-    checks::stateright_finds_the_pinned_count::<FullRaft>(include_str!("../../scopes/raft.toml"));
 }
 
 #[test]

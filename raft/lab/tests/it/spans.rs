@@ -1,30 +1,9 @@
-//! The spans of a Raft run match the run: they include every message, and show the elections.
+//! The summary traces of a Raft run show its elections.
 use synod_lab_checks::{run_size, spans, traces_match_the_run, votes_in_notes};
 use synod_lab_core::Fault;
 use synod_protocol::StepKind;
 use synod_raft::RoleName;
 use synod_raft_lab::raft::Raft;
-use synod_telemetry::span::{Kind, Span};
-
-#[test]
-#[ignore = "slow"]
-fn every_message_is_a_span() {
-    for seed in [1, 2] {
-        let (spans, outcome) = spans::<Raft>(seed, &run_size(5, 300, 10), &Fault::DEFAULT);
-        let all: Vec<&Span> = spans.traces.iter().flat_map(|trace| &trace.spans).collect();
-        let count = |pick: &dyn Fn(&&&Span) -> bool| all.iter().filter(|span| pick(span)).count() as u64;
-
-        let producers = count(&|span| span.kind == Kind::Producer);
-        assert_eq!(producers, outcome.counts.sent + outcome.counts.duplicated, "seed {seed}");
-        let consumers = count(&|span| span.kind == Kind::Consumer);
-        assert_eq!(consumers, outcome.counts.delivered, "seed {seed}");
-        let dropped = count(&|span| {
-            span.kind == Kind::Producer
-                && span.error.as_ref().is_some_and(|error| error.starts_with("dropped: "))
-        });
-        assert_eq!(dropped, outcome.counts.dropped(), "seed {seed}");
-    }
-}
 
 #[test]
 fn a_change_of_leader_reads_from_the_fault_to_the_first_commit() {

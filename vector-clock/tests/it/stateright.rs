@@ -2,10 +2,8 @@
 //!
 //! The model has the states and actions of `tla/vector-clock/VectorClock.tla`, with the real `VectorClock` in
 //! place of the spec's rules. So both count the same states.
-use stateright::{Model, Property};
+use stateright::{Checker, Model, Property};
 use synod_vector_clock::{Counters, Dense, ProcessId, Sparse, VectorClock};
-
-use crate::exhaustive::assert_holds;
 
 const PROCESSES: usize = 3;
 const MAX_EVENTS: usize = 5;
@@ -15,12 +13,18 @@ const STATES: usize = 3_080;
 
 #[test]
 fn the_order_of_sparse_clocks_is_happened_before() {
-    assert_holds(Runs(VectorClock::<Sparse>::default()), STATES);
+    let checker = Runs(VectorClock::<Sparse>::default()).checker().spawn_bfs().join();
+
+    checker.assert_properties();
+    assert_eq!(checker.unique_state_count(), STATES);
 }
 
 #[test]
 fn the_order_of_dense_clocks_is_happened_before() {
-    assert_holds(Runs(VectorClock::<Dense>::default()), STATES);
+    let checker = Runs(VectorClock::<Dense>::default()).checker().spawn_bfs().join();
+
+    checker.assert_properties();
+    assert_eq!(checker.unique_state_count(), STATES);
 }
 
 /// All runs in which each process starts with this clock.

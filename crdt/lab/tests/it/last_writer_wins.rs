@@ -3,10 +3,8 @@
 //! The other replicated types have scopes of `synod check crdt`, but its board has no such register.
 use std::collections::{BTreeMap, BTreeSet};
 
-use stateright::{Model, Property};
+use synod::stateright::{Checker, Model, Property};
 use synod_crdt::{LastWriterWins, Lattice, ProcessId};
-
-use crate::exhaustive::assert_holds;
 
 const REPLICAS: usize = 3;
 const MAX_WRITES: usize = 3;
@@ -14,7 +12,10 @@ const MAX_WRITES: usize = 3;
 /// The spec's model `medium` has this count too.
 #[test]
 fn one_of_the_latest_writes_wins_everywhere() {
-    assert_holds(Registers, 1_083);
+    let checker = Registers.checker().spawn_bfs().join();
+
+    checker.assert_properties();
+    assert_eq!(checker.unique_state_count(), 1_083);
 }
 
 struct Registers;

@@ -6,13 +6,11 @@
 //! `wgl::linearize` and `check_model`.
 //!
 //! `tla/linearizability` specifies the same search, and `linearizability/mutants/wgl.toml` has the bugs that
-//! this model must catch. The model is in this package because no lab's project gets a copy of it, and
-//! because it builds stateright anyway.
-use stateright::{Model, Property};
+//! this model must catch.
+use stateright::{Checker, Model, Property};
 use synod_linearizability::{self as linearizability, Options, Verdict, check_model, wgl};
 
 use self::Request::{FlakyWrite, Read, Write};
-use crate::exhaustive::assert_holds;
 
 /// A register's number, and what is asked of it.
 type Op = (usize, Request);
@@ -53,6 +51,15 @@ fn all_histories_with_equal_times() {
 fn all_histories_of_two_registers() {
     let ops = &[(0, Read), (0, Write(1)), (1, Read), (1, Write(1))];
     assert_holds(Histories { max_calls: 2, ops, has_ties: true, checks_fast: true }, 1_249);
+}
+
+/// Explores the whole model, which must keep its invariants, reach its goals, and have this many states.
+#[track_caller]
+fn assert_holds(model: Histories, states: usize) {
+    let checker = model.checker().spawn_bfs().join();
+
+    checker.assert_properties();
+    assert_eq!(checker.unique_state_count(), states);
 }
 
 /// All histories within these bounds.
