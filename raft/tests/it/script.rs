@@ -75,6 +75,7 @@ impl Words for Raft {
                 }
                 Outcome::StaleTerm => "stale term".into(),
             },
+            Body::InstallSnapshotReply { received, .. } => format!("{received} bytes received"),
             _ => return format!("{} (term {}) {message}", message.kind(), message.term),
         };
 
