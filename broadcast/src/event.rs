@@ -46,9 +46,10 @@ impl BroadcastEvent {
     /// Returns a short description for diagrams.
     pub fn caption(&self) -> String {
         match self {
-            BroadcastEvent::Sent { message } => format!("sends {message}"),
+            BroadcastEvent::Sent { message } => format!("broadcasts {message}"),
             BroadcastEvent::Delivered { message } => format!("delivers {message}"),
-            BroadcastEvent::PassedOn { to, messages } => format!("relays {messages} to {to}"),
+            BroadcastEvent::PassedOn { to, messages: 1 } => format!("relays 1 message to {to}"),
+            BroadcastEvent::PassedOn { to, messages } => format!("relays {messages} messages to {to}"),
             BroadcastEvent::Waits { message } => format!("buffers {message}"),
             BroadcastEvent::Refused { why, .. } => format!("refuses it: {why}"),
         }

@@ -55,8 +55,9 @@ impl<V: fmt::Debug> fmt::Display for BrachaMessage<V> {
             BrachaMessage::Send { number, value } => write!(f, "Send #{number} = {value:?}"),
             BrachaMessage::Echo { name, value } => write!(f, "Echo {name} = {value:?}"),
             BrachaMessage::Ready { name, value } => write!(f, "Ready {name} = {value:?}"),
+            BrachaMessage::Has(done) if done.is_empty() => f.write_str("Has delivered nothing"),
             BrachaMessage::Has(done) => {
-                f.write_str("Has")?;
+                f.write_str("Has delivered up to")?;
                 for (sender, number) in done {
                     write!(f, " {sender}#{number}")?;
                 }

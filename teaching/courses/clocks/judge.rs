@@ -359,7 +359,7 @@ impl Simulated for Broadcast {
                     messages.iter().map(|it| format!("{} {}", it.dot(), it.clock)).collect();
                 stamped.join(", ")
             }
-            BroadcastMessage::Has(names) => format!("Has {}", names.up_to()),
+            BroadcastMessage::Has(names) => format!("Has delivered {}", names.up_to()),
         }
     }
 

@@ -139,7 +139,7 @@ impl Simulated for Broadcast {
                 let names: Vec<String> = messages.iter().map(|message| message.dot().to_string()).collect();
                 format!("Messages {}", names.join(" "))
             }
-            BroadcastMessage::Has(names) => format!("Has {}", names.up_to()),
+            BroadcastMessage::Has(names) => format!("Has delivered {}", names.up_to()),
         }
     }
 

@@ -57,7 +57,7 @@ impl Summary<BroadcastNode> for BroadcastSummary {
             self.early += 1;
             let early = message(name);
             let late = message(before);
-            let text = format!("{id} delivers {early} and lacks {late}, which its sender knew");
+            let text = format!("{id} delivers {early} before {late}, which causally precedes it");
             return Some(Self::line(self.early, text));
         }
         let waits = step.what.effects().iter().find_map(|effect| match effect {
@@ -66,7 +66,7 @@ impl Summary<BroadcastNode> for BroadcastSummary {
         })?;
         self.waited += 1;
         let missing = self.watch.missing(nodes.get(id)?, waits)?;
-        let text = format!("{id} lets {} wait for {}", message(waits), message(missing));
+        let text = format!("{id} delays {} until it has delivered {}", message(waits), message(missing));
         Some(Self::line(self.waited, text))
     }
 
@@ -84,8 +84,8 @@ impl Summary<BroadcastNode> for BroadcastSummary {
     fn in_a_line(&self) -> String {
         let BroadcastSummary { sent, delivered, waited, early, passed_on, .. } = self;
         format!(
-            "messages     {sent} sent, {delivered} times delivered by others, {passed_on} times passed on; {waited} waited for an \
-             earlier one, {early} were delivered before one that their sender knew"
+            "messages     {sent} sent, {delivered} times delivered by others, {passed_on} times relayed; \
+             {waited} waited for an earlier one, {early} were delivered out of causal order"
         )
     }
 }
