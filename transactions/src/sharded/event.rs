@@ -154,14 +154,15 @@ impl ShardEvent {
             Self::Froze { shard, .. } => note!("FREEZES s{shard}").detail(),
             Self::Installed { shard, .. } => note!("INSTALLS s{shard} and serves it").detail(),
             Self::Deleted { shard, .. } => note!("deletes s{shard}").detail(),
-            Self::ReportedAgain { shard, .. } => note!("reports on s{shard} again"),
+            Self::ReportedAgain { shard, .. } => note!("repeats its reply to an order for s{shard}"),
             Self::IgnoredOldOrder { shard, number } => {
                 note!("ignores an order for s{shard} of configuration {number}").detail()
             }
             Self::Executed { shard, client, number } => note!("executes {client}#{number} in s{shard}"),
             Self::Read { shard, client, number } => note!("reads s{shard} for {client}#{number}"),
             Self::Recognised { shard, client, number } => {
-                note!("finds {client}#{number} in the table of s{shard}, and does not execute it again")
+                let call = alloc::format!("{client}#{number}");
+                note!("finds {call} in the duplicate table of s{shard}, and does not execute it again")
                     .detail()
             }
             Self::TurnedAway { shard, client, number } => {

@@ -163,9 +163,11 @@ impl Simulated for Sharded {
 
     fn label(message: &Message) -> String {
         match message {
-            Message::Order(order) => format!("{} s{} #{}", message.kind(), order.shard, order.number),
-            Message::Report(report) => format!("{} s{} #{}", message.kind(), report.shard, report.number),
-            Message::Routes(routes) => format!("Routes #{}", routes.number),
+            Message::Order(order) => format!("{} s{} config={}", message.kind(), order.shard, order.number),
+            Message::Report(report) => {
+                format!("{} s{} config={}", message.kind(), report.shard, report.number)
+            }
+            Message::Routes(routes) => format!("Routes config={}", routes.number),
             Message::Raft(message) => message.kind().to_owned(),
         }
     }
