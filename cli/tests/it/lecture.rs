@@ -141,7 +141,7 @@ fn the_captions_of_a_lecture_tell_its_idea() {
     // The join blocks an input, and all go back.
     check(
         "stream",
-        &["n4 BLOCKS the input from n3", "n4 holds entry 18 back", "n4 crashed", "n1 sends all BACK"],
+        &["n4 BLOCKS the input from n3", "n4 holds entry 18 back", "n4 crashed", "n1 ROLLS BACK"],
     );
     // A read finishes the write before its server crashes.
     check(

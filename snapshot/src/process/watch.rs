@@ -135,7 +135,8 @@ impl<A: Application> Watch<A> {
                         tracked.filter(|it| it.message == *message && it.received_after.is_none())
                     else {
                         let explanation = format!(
-                            "{id} receives {message} from {from}, which is not in their channel",
+                            "{id} receives {message} from {from}, which is not in their channel; \
+                             a process may receive only what was sent to it, and only once",
                             message = readable(&message)
                         );
                         return Err(Violation::new(EXACTLY_ONCE, explanation));
@@ -165,7 +166,8 @@ impl<A: Application> Watch<A> {
             return Ok(());
         };
         let message = format!(
-            "{id} had {had} at the cut of snapshot {snapshot}, but its part has {}",
+            "{id} had {had} at the cut of snapshot {snapshot}, but its part has {}; \
+             a process must record the state that it has at the cut",
             readable(&part.state),
             had = readable(&had)
         );
@@ -175,7 +177,8 @@ impl<A: Application> Watch<A> {
     fn check_channel_states(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
         let mut unexplained = part.channels.clone();
         let incoming = self.messages.range((id, NodeId(0), 0)..=(id, NodeId(u32::MAX), u64::MAX));
-        let wrong = |explanation| Err(Violation::new(CHANNEL_STATES, explanation));
+        let rule = "a channel's state must be exactly the messages sent before the cut and received after it";
+        let wrong = |explanation| Err(Violation::new(CHANNEL_STATES, format!("{explanation}; {rule}")));
         for ((_, from, _), TrackedMessage { message, sent_after, received_after }) in incoming {
             if *sent_after >= snapshot || received_after.is_some_and(|after| after < snapshot) {
                 continue;

@@ -8,6 +8,16 @@ use super::{Checkpoint, Item, Role, State, Stream, StreamEvent};
 const CHECKPOINTS: &str = "Checkpoints Are Sequential";
 const COUNTS: &str = "Counts Are Sequential";
 
+/// Creates a violation that ends with the rule of its property, because the name does not tell it.
+fn violation(property: &'static str, message: String) -> Violation {
+    let rule = if property == CHECKPOINTS {
+        "a complete checkpoint must reflect each entry up to its barrier exactly once, and no later one"
+    } else {
+        "when nothing is in flight, the sink must have counted each entry of the log exactly once"
+    };
+    Violation::new(property, format!("{message}; {rule}"))
+}
+
 /// Checks the [`PROPERTIES`](Watch::PROPERTIES). It caches the sequential runs, to avoid recomputing them at
 /// each step.
 #[derive(Clone, Debug, Default)]
@@ -73,13 +83,13 @@ impl Watch {
             let mut arriving = core::mem::take(&mut flowing);
             for node in operators.iter().filter(|node| node.role == role) {
                 let lacks = || format!("checkpoint {epoch} is complete, but {} has no copy of it", node.id);
-                let mut copy = node.disk.copy(*epoch).ok_or_else(|| Violation::new(CHECKPOINTS, lacks()))?;
+                let mut copy = node.disk.copy(*epoch).ok_or_else(|| violation(CHECKPOINTS, lacks()))?;
                 if role == Role::Sink && copy.state.pairs != *pairs {
                     let message = format!(
                         "clients read {pairs:?} of checkpoint {epoch}, but the sink's copy has {:?}",
                         copy.state.pairs
                     );
-                    return Err(Violation::new(CHECKPOINTS, message));
+                    return Err(violation(CHECKPOINTS, message));
                 }
 
                 let items = copy.stored.into_values().flatten().chain(arriving.drain(..));
@@ -98,11 +108,11 @@ impl Watch {
             return Ok(());
         }
         let message = format!(
-            "in checkpoint {epoch} the mappers have {mapped} entries, and the join has {}, left {:?} and right {:?}; \
-             a sequential run has {}, left {:?} and right {:?}",
+            "in checkpoint {epoch} the mappers have {mapped} entries, and the join has {}, \
+             left {:?} and right {:?}, but a sequential run has {}, left {:?} and right {:?}",
             join.items, join.left, join.right, run.items, run.left, run.right
         );
-        Err(Violation::new(CHECKPOINTS, message))
+        Err(violation(CHECKPOINTS, message))
     }
 }
 
@@ -118,10 +128,10 @@ fn compare(property: &'static str, what: &str, sink: &State, run: &State) -> Res
         return Ok(());
     }
     let message = format!(
-        "{what} counts {} entries and the pairs {:?}; a sequential run counts {} and {:?}",
+        "{what} counts {} entries and the pairs {:?}, but a sequential run counts {} and {:?}",
         sink.items, sink.pairs, run.items, run.pairs
     );
-    Err(Violation::new(property, message))
+    Err(violation(property, message))
 }
 
 impl Observer<Stream> for Watch {

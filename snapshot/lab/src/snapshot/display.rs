@@ -45,7 +45,7 @@ pub(super) fn describe(event: &Event) -> Note {
             note!("RECORDS {state} for snapshot {snapshot}").answers("records its state")
         }
         Event::Marked { from, .. } => note!("has the marker of {from}").answers("takes the marker"),
-        Event::Reported { snapshot, .. } => note!("has its whole part of snapshot {snapshot}"),
+        Event::Reported { snapshot, .. } => note!("has finished recording snapshot {snapshot}"),
         Event::Collected { .. } => Note::silent().answers("collected"),
         Event::Complete { cut } => Note::fact(format!("snapshot {} is COMPLETE: {}", cut.snapshot, sum(cut))),
         Event::Refused { why, .. } => note!("refuses it: {why}"),

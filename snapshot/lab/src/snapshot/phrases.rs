@@ -14,7 +14,7 @@ pub(super) fn phrase(_: &Step<'_, SnapshotNode>, event: &Event) -> Option<String
         Received { kept_by, .. } if !kept_by.is_empty() => return None,
         Sent { .. } | Received { .. } => display::describe(event).text_with_reason()?,
         Began { snapshot, state } => format!("begins snapshot {snapshot}, and records {state}"),
-        Reported { .. } => "now has its whole part".to_owned(),
+        Reported { .. } => "has finished recording".to_owned(),
         Complete { cut } => format!("completes snapshot {}: {}", cut.snapshot, display::sum(cut)),
         _ => return None,
     })

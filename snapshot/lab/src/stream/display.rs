@@ -13,11 +13,11 @@ pub(super) fn label(message: &StreamMessage) -> String {
         StreamMessage::Link(_, Packet::Data { body, .. }) => match body {
             Body::Item(item) => format!("entry {}", item.offset),
             Body::Barrier { epoch } => format!("barrier {epoch}"),
-            Body::Copied { epoch, .. } => format!("copied {epoch}"),
+            Body::Copied { epoch, .. } => format!("state copied for checkpoint {epoch}"),
         },
         StreamMessage::Lost { .. } => "lost my state".to_owned(),
         StreamMessage::Restore(attempt) => {
-            format!("attempt {} from checkpoint {}", attempt.number, attempt.base)
+            format!("restore checkpoint {}, attempt {}", attempt.base, attempt.number)
         }
     }
 }
@@ -39,10 +39,10 @@ pub(super) fn describe(event: &StreamEvent) -> Note {
             note!("BEGINS checkpoint {epoch}, of {}", entries(*offset))
         }
         BarrierQueued { epoch, behind: behind @ 1.., .. } => {
-            note!("lets barrier {epoch} wait behind {}", entries(*behind)).answers("waits in the queue")
+            note!("queues barrier {epoch} behind {}", entries(*behind)).answers("waits in the queue")
         }
         Blocked { epoch, from } => {
-            note!("BLOCKS the input from {from} until the others have had barrier {epoch}")
+            note!("BLOCKS the input from {from} until barrier {epoch} arrives on all inputs")
                 .answers("blocks the input")
         }
         Aligned { epoch, items } => copies(format!("{epoch}, with {}", entries(*items))),
@@ -50,16 +50,16 @@ pub(super) fn describe(event: &StreamEvent) -> Note {
             copies(format!("{epoch} at once, and the barrier overtakes {}", entries(*queued)))
         }
         Stored { epoch, in_flight: in_flight @ 1.., .. } => {
-            note!("writes copy {epoch} with {} in flight", entries(*in_flight))
+            note!("stores its state for checkpoint {epoch}, with {} in flight", entries(*in_flight))
         }
         Complete(it) => Note::fact(format!("checkpoint {} is COMPLETE: {}", it.epoch, format_checkpoint(it))),
         Began { attempt, offset, .. } if attempt.number > 1 => {
             let base = attempt.base;
             let next = offset + 1;
-            note!("sends all BACK to checkpoint {base}, and reads its log again from entry {next}")
+            note!("ROLLS BACK to checkpoint {base}, and replays its log from entry {next}")
         }
         Restored { attempt, items, .. } if attempt.number > 1 => {
-            note!("goes back to checkpoint {}, with {}", attempt.base, entries(*items)).answers("restored")
+            note!("restores checkpoint {}, with {}", attempt.base, entries(*items)).answers("restored")
         }
         Restored { .. } => Note::silent().answers("restored"),
         Refused { why, .. } => note!("refuses it: {why}"),
