@@ -146,8 +146,12 @@ fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked
 /// server at that index may hold part of a state transfer.
 fn same_state<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
     if one.acked() == other.acked() && one.acked().0 > 0 && one.replicated() != other.replicated() {
-        let message =
-            format!("after {} updates, {} and {} have different states", one.acked(), one.id(), other.id());
+        let message = format!(
+            "after {} updates, {} and {} have different states; the same updates must give the same state",
+            one.acked(),
+            one.id(),
+            other.id()
+        );
         return Err(Violation::new(name::SAME_STATE, message));
     }
     Ok(())

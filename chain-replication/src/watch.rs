@@ -350,8 +350,12 @@ impl<S: StateMachine> Watch<S> {
 
     fn same_state(&self, node: &Chain<S>) -> Checked {
         if node.acked().0 == self.committed.len() as u64 && *node.replicated() != self.replicated {
-            let message =
-                format!("{} has a state that does not follow from its {} updates", node.id(), node.acked());
+            let message = format!(
+                "{} has a state that does not follow from its {} updates; \
+                 the same updates must give the same state",
+                node.id(),
+                node.acked()
+            );
             return Err(Violation::new(name::SAME_STATE, message));
         }
         Ok(())

@@ -128,7 +128,7 @@ pub fn single_holder(node: &Chord, all: &mut dyn Iterator<Item = &Chord>) -> Res
         if let Some(span) = node.disk.held.first_common(&other.disk.held) {
             return Err(Violation::new(
                 SINGLE_HOLDER,
-                format!("{} and {} both hold {span}", node.me, other.me),
+                format!("{} and {} both hold {span}; only one node may serve a key", node.me, other.me),
             ));
         }
     }

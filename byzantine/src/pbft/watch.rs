@@ -97,7 +97,8 @@ impl Facts {
                     other == root,
                     EQUAL_STATES,
                     format_args!(
-                        "{node} has the state {root:?} at #{seq}, but another replica has {other:?}"
+                        "{node} has the state {root:?} at #{seq}, but another replica has {other:?}; \
+                         correct replicas must have the same state at each checkpoint"
                     ),
                 )
             }
@@ -262,7 +263,8 @@ fn is_proven<S: StateMachine>(id: NodeId, config: &Config, record: &Record<S>) -
         }
         Record::Checkpointed(..) | Record::LeftFor(_) => return Ok(()),
     };
-    require(holds, PROVEN, format_args!("{id} {what}"))
+    let rule = "a replica may log a step only with the signed messages that justify it";
+    require(holds, PROVEN, format_args!("{id} {what}; {rule}"))
 }
 
 /// A replica's log has each request of a batch that it accepts once in that view, so no primary can make the
@@ -303,6 +305,11 @@ fn is_bounded<S: StateMachine>(replica: &Replica<S>) -> Result<(), Violation> {
     require(
         is_small,
         BOUNDED,
-        format_args!("{id} keeps {} view changes and {} requests", view_changes.len(), waiting.len()),
+        format_args!(
+            "{id} keeps {} view changes and {} requests; \
+             it may keep one view change for each replica, and {MAX_WAITING} requests",
+            view_changes.len(),
+            waiting.len()
+        ),
     )
 }

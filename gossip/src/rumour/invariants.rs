@@ -47,7 +47,11 @@ fn check_kept((id, before, after): (NodeId, &Database, &Database), sent: &[Updat
     if let Some(lost) = had.chain(sent.iter().copied()).find(|it| after.get(it.key) < Some(it.item)) {
         let property = if lost.item.value.is_none() { DELETED_STAYS_DELETED } else { NO_UPDATE_IS_LOST };
         let held = after.update(lost.key).map_or("nothing".into(), |held| format!("{held}"));
-        return Err(Violation::new(property, format!("{id} has seen {lost}, but holds {held}")));
+        let explanation = format!(
+            "{id} has seen {lost}, but holds {held}; \
+             a site must keep each update or death certificate until a newer one replaces it"
+        );
+        return Err(Violation::new(property, explanation));
     }
     Ok(())
 }

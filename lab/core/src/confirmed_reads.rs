@@ -223,8 +223,10 @@ impl Tracker {
         } else {
             unconfirming.join(", ")
         };
-        let message =
-            format!("{id} answered read {number} of {client}, and {unconfirming} had not confirmed it");
+        let message = format!(
+            "{id} answered read {number} of {client}, and {unconfirming} had not confirmed it; \
+             a read needs a round trip to a quorum after it begins"
+        );
         Err(Violation::new(CONFIRMED_READS, message))
     }
 }

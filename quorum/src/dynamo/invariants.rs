@@ -217,7 +217,8 @@ pub(super) fn check_write<V: Data>(
         all.find(|(_, (dot, it))| it.value.is_some() && read.contains(*dot) && !replaced.contains(*dot));
     spared.map_or(Ok(()), |(server, (_, Sibling { by, .. }))| {
         let message = format!(
-            "{server} has the value that {by} put in key {key}, which {call} had read and does not replace"
+            "{server} has the value that {by} put in key {key}, which {call} had read and does not replace; \
+             a write must replace every value that its client had read"
         );
         Err(Violation::new(DELETED_STAYS_DELETED, message))
     })

@@ -129,10 +129,10 @@ impl History {
         if servers - lacking >= majority(servers) {
             return Ok(());
         }
-        Err(Violation::new(
-            DURABILITY,
-            format!("entry {index} is committed, but {lacking} of {servers} servers lack it"),
-        ))
+        let message = format!(
+            "entry {index} is committed, but {lacking} of {servers} servers lack it; a majority must store it"
+        );
+        Err(Violation::new(DURABILITY, message))
     }
 }
 

@@ -100,6 +100,7 @@ impl Watch<Process> for Memory {
         if all.iter().any(|it| it.children().is_empty() && matches!(it.view().phase, Phase::Stopping(_))) {
             return Ok(());
         }
-        at_rest(&all).map_err(|message| Violation::new(AT_REST, message))
+        let rule = "in the end no process may wait or be an orphan, and each permanent child must run";
+        at_rest(&all).map_err(|message| Violation::new(AT_REST, format!("{message}; {rule}")))
     }
 }

@@ -119,7 +119,8 @@ fn an_old_confirmation_counts_for_no_later_read() {
         run_with_stale_confirmation(CARELESS, READ).violation().cloned().expect("the read was not confirmed");
     assert_eq!(
         violation.to_string(),
-        "Confirmed Reads violated: n1 answered read 2 of c1, and n2, n3 had not confirmed it"
+        "Confirmed Reads violated: n1 answered read 2 of c1, and n2, n3 had not confirmed it; \
+         a read needs a round trip to a quorum after it begins"
     );
 }
 

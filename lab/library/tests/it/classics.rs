@@ -81,7 +81,7 @@ fn the_named_voters_confirm_a_read() {
     // that node.
     let single_voter = |raft: &Raft| vec![1 + raft.term % 3];
     assert_violates(cluster("none").voters(single_voter), "Confirmed Reads");
-    assert_snapshot!(headline(&failure_report(cluster("none").voters(|_: &Raft| Vec::new()))), @"✗ seed 0: Confirmed Reads violated: n5 answered read 3 of c2, and its quorum, which has no members, had not confirmed it");
+    assert_snapshot!(headline(&failure_report(cluster("none").voters(|_: &Raft| Vec::new()))), @"✗ seed 0: Confirmed Reads violated: n5 answered read 3 of c2, and its quorum, which has no members, had not confirmed it; a read needs a round trip to a quorum after it begins");
     assert_seeds_pass(cluster("none").nodes([3]).voters(|_: &Raft| vec![1, 2, 3]), 3);
 }
 

@@ -114,7 +114,11 @@ impl Watch<Rpc> for Memory {
         let calls = moment.after.view().calls;
         let permits = u64::from(moment.after.permits());
         if permits < calls || calls == 0 && permits > 0 {
-            let message = format!("{} has {calls} calls open and {permits} permits in use", moment.node);
+            let message = format!(
+                "{} has {calls} calls open and {permits} permits in use; \
+                 each open call must have an attempt in flight, and no permit may outlast the calls",
+                moment.node
+            );
             return Err(Violation::new(Self::ALWAYS[0], message));
         }
         for event in moment.events() {

@@ -40,8 +40,11 @@ impl Observer<SpannerNode> for Abandoned {
             && *clock > asked.after(node.as_ref().config().lock_timeout.saturating_mul(2))
             && effects.iter().any(|effect| repeats_call_of(client, effect))
         {
-            let message =
-                format!("{id} repeats a call of {client}, which last asked it {:?} ago", *clock - *asked);
+            let message = format!(
+                "{id} repeats a call of {client}, which last asked it {:?} ago; \
+                 a server must give up a call after its client has been silent for twice `lock_timeout`",
+                *clock - *asked
+            );
             return Err(Violation::new(ABANDONED_CALLS_END, message));
         }
         Ok(())
