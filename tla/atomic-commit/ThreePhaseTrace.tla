@@ -114,12 +114,13 @@ CLearnHere ==
 \* In the spec an answer arrives at once. Here its sender may have crashed again by then, and it counts all the same.
 HasAnswered(n) == n \in up \/ \E said \in stands : n \in Parts(said.of)
 
-AllWereDown == /\ \A n \in Asked \cup {C} : HasAnswered(n) /\ n \in failed
-               /\ \A n \in Node : Is(n) \notin Decided
-               /\ \A s \in Asked : rmState[s] # "working"
-               /\ Ev.commits = (\E n \in Node : Is(n) = "precommitted")
-
 Outcome == IF Ev.commits THEN "committed" ELSE "aborted"
+
+\* Another node may have drawn the same conclusion since it answered.
+AllWereDown == /\ \A n \in Asked \cup {C} : HasAnswered(n) /\ n \in failed
+               /\ \A n \in Node : Is(n) \in Decided => Is(n) = Outcome
+               /\ \A s \in Asked : rmState[s] # "working"
+               /\ Ev.commits = (\E n \in Node : Is(n) \in {"precommitted", "committed"})
 
 \* This is TotalFailure by such answers. A decision is final, so the code also adopts one as soon as an answer reports it,
 \* without waiting for the other answers, and passes it on.

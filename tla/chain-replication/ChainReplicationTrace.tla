@@ -44,6 +44,12 @@ Dead == {s \in Server : s \notin Ev.alive}
 
 Waits(id) == \E r \in reads : r.id = id
 
+\* The code had sent this read elsewhere when the chain changed, and its client asks here once more.
+TakeAnew(s) ==
+    /\ AnswersReads(s)
+    /\ reads' = {r \in reads : r.id # Ev.id} \cup {[id |-> Ev.id, server |-> s, stage |-> "waits", floor |-> Len(answered)]}
+    /\ UNCHANGED <<master, disks, has, wires, ghosts>>
+
 \* Replaces KnowsCall. If no earlier record has appended the call, no history has to be searched for it.
 QuickKnowsCall(s, call) == "first" \notin DOMAIN Ev /\ call \in Range(hist[s])
 
@@ -54,6 +60,18 @@ DiscardState(s) ==
     /\ hist' = [hist EXCEPT ![s] = <<>>]
     /\ acked' = [acked EXCEPT ![s] = 0]
     /\ copied' = [copied EXCEPT ![s] = 0]
+    /\ UNCHANGED <<master, epoch, handed, memory, wires, ghosts>>
+
+\* This is HandleState for the last piece. A server that has only compared the pieces with its own state keeps what it
+\* has committed, which may be more than the tail had when it began to send.
+HandleLastPiece(s) ==
+    /\ IsJoining(s)
+    /\ copied[s] # epoch[s] \/ Ev.index > Len(hist[s])
+    /\ \E m \in states :
+        /\ m.epoch = epoch[s] /\ Ev.index = Len(m.hist) /\ Ev.clean = m.acked
+        /\ hist' = [hist EXCEPT ![s] = IF acked[s] > Len(m.hist) THEN SubSeq(@, 1, acked[s]) ELSE m.hist]
+    /\ acked' = [acked EXCEPT ![s] = IF @ > Ev.clean THEN @ ELSE Ev.clean]
+    /\ copied' = [copied EXCEPT ![s] = epoch[s]]
     /\ UNCHANGED <<master, epoch, handed, memory, wires, ghosts>>
 
 Act(s) ==
@@ -75,13 +93,16 @@ Act(s) ==
     \/ Is("Configure") /\ Configure(s, Ev.epoch)
     \/ Is("SendState") /\ SendState(s)
     \/ Is("DiscardState") /\ DiscardState(s)
+    \/ Is("HandleLastPiece") /\ HandleLastPiece(s)
     \/ Is("HandleState") /\ HandleState(s, Ev.index, Ev.clean)
     \/ Is("HandOver") /\ HandOver(s)
     \/ Is("SendJoined") /\ SendJoined(s)
     \/ Is("AskRead") /\ ~Waits(Ev.id) /\ AskRead(s, Ev.id)
-    \/ Is("AskRead") /\ Waits(Ev.id) /\ UNCHANGED vars
+    \/ Is("AskRead") /\ Waits(Ev.id) /\ TakeAnew(s)
     \/ Is("AskMaster") /\ AskMaster(s)
     \/ Is("Confirm") /\ Confirm(Ev.server)
+    \* The server has lost its disk since it asked, so no read waits for this answer.
+    \/ Is("Confirm") /\ epoch[Ev.server] = 0 /\ UNCHANGED vars
     \/ Is("AnswerReads") /\ AnswerReads(s) /\ Ev.ids \subseteq {r.id : r \in Of(s, "confirmed")}
     \* Nothing was said to happen; it is only looked whether nothing did.
     \/ Is("Look") /\ UNCHANGED vars

@@ -69,6 +69,18 @@ DiscardState(s) ==
     /\ copied' = [copied EXCEPT ![s] = 0]
     /\ UNCHANGED <<configs, base, named, epoch, handed, has, reads, updates, acks, states, joined, answered, stale>>
 
+\* This is HandleState for the last piece. A server that has only compared the pieces with its own state keeps what it
+\* has committed, which may be more than the tail had when it began to send.
+HandleLastPiece(s) ==
+    /\ Chain!IsJoining(s)
+    /\ copied[s] # epoch[s] \/ Ev.index > Len(hist[s])
+    /\ \E m \in states :
+        /\ m.epoch = epoch[s] /\ Ev.index = Len(m.hist) /\ Ev.clean = m.acked
+        /\ hist' = [hist EXCEPT ![s] = IF acked[s] > Len(m.hist) THEN SubSeq(@, 1, acked[s]) ELSE m.hist]
+    /\ acked' = [acked EXCEPT ![s] = IF @ > Ev.clean THEN @ ELSE Ev.clean]
+    /\ copied' = [copied EXCEPT ![s] = epoch[s]]
+    /\ UNCHANGED <<configs, base, named, epoch, handed, has, reads, updates, acks, states, joined, answered, stale>>
+
 ActChain(s) ==
     /\ \/ Is("Restart") /\ Chain!Restart(s)
        \/ Is("ClientRequest") /\ IF "first" \in DOMAIN Ev THEN FirstRequest(s) ELSE Chain!ClientRequest(s, Ev.call)
@@ -86,6 +98,7 @@ ActChain(s) ==
        \/ Is("Configure") /\ Chain!Configure(s, Ev.epoch)
        \/ Is("SendState") /\ Chain!SendState(s)
        \/ Is("DiscardState") /\ DiscardState(s)
+       \/ Is("HandleLastPiece") /\ HandleLastPiece(s)
        \/ Is("HandleState") /\ Chain!HandleState(s, Ev.index, Ev.clean)
        \/ Is("HandOver") /\ Chain!HandOver(s)
        \/ Is("SendJoined") /\ Chain!SendJoined(s)
@@ -99,6 +112,8 @@ Act(s) ==
     \/ Is("AskRead") /\ Waits(Ev.id) /\ TakeAnew(s)
     \/ Is("AskMaster") /\ AskMaster(s)
     \/ Is("Confirm") /\ Confirm(Ev.server)
+    \* The server has lost its disk since it asked, so no read waits for this answer.
+    \/ Is("Confirm") /\ epoch[Ev.server] = 0 /\ UNCHANGED vars
     \/ Is("AskTail") /\ \E ids \in Batches(s) : AskTail(s, ids)
     \/ Is("TellVersion") /\ acked[s] = Ev.index /\ TellVersion(s, Ev.server)
     \/ Is("AnswerReads") /\ AnswerReads(s, Ev.ids) /\ \A id \in Ev.ids : Waits(id)

@@ -133,7 +133,7 @@ fn actions(step: &NodeStep<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Js
                 Some(action)
             }),
             Effect::Send(_, ChainMessage { body, .. }) => send_action(body),
-            // A first piece that is also the last belongs to `HandleState`, which replaces the state anyway.
+            // A first piece that is also the last has its action already.
             Effect::Persist(Record::Piece(piece)) if piece.number == 0 && piece.entries.is_none() => {
                 Some(json!({ "action": "DiscardState" }))
             }
@@ -194,7 +194,10 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, step: &NodeStep<'_, Chai
             let Some(Input::Message(_, message)) = step.input else { return Some(action) };
             match &message.body {
                 Body::State { index, .. } => action["clean"] = json!(index.0),
-                Body::Piece(last_piece) => action["clean"] = json!(last_piece.index.0),
+                Body::Piece(piece) => {
+                    action["action"] = json!("HandleLastPiece");
+                    action["clean"] = json!(piece.index.0);
+                }
                 _ => {}
             }
         }

@@ -1,7 +1,9 @@
 //! Checks the records of a chain, and the responses to its clients.
 //!
 //! Trace validation runs this checker beside the TLA+ spec, which does not model these contents.
-use synod_chain_replication::{ChainEvent, Entry as Update, Record};
+use std::collections::BTreeMap;
+
+use synod_chain_replication::{ChainEvent, Entry as Update, Index, Record};
 use synod_kv::{Command, Output};
 use synod_protocol::{Answer, Caller, Effect, NodeId};
 
@@ -17,6 +19,8 @@ use crate::{
 #[derive(Default)]
 pub(super) struct ChainJudge {
     executed: Executed,
+    /// The last update in the state of which each server has most recently stored a piece.
+    piece_index: BTreeMap<NodeId, Index>,
 }
 
 impl Judge<ChainNode> for ChainJudge {
@@ -27,6 +31,10 @@ impl Judge<ChainNode> for ChainJudge {
                 for Update { caller: Caller { client, number, .. }, command } in entries.iter() {
                     was_asked(*client, *number, &**command, at.asked(*client, *number).contains(command))?;
                 }
+                Ok(())
+            }
+            Effect::Persist(Record::Piece(piece)) => {
+                self.piece_index.insert(at.node, piece.index);
                 Ok(())
             }
             Effect::Persist(Record::Committed { index }) => {
@@ -43,7 +51,13 @@ impl Judge<ChainNode> for ChainJudge {
     }
 
     fn stepped(&mut self, at: &Context<'_, ChainNode>) {
-        self.executed.stepped(at, at.view.acked.0);
+        // In the middle of a transfer, a server has no updates. It may still repeat an answer from the sessions
+        // that it has received, because the tail has committed those.
+        let committed = match self.piece_index.get(&at.node) {
+            Some(index) if at.view.acked == Index::ZERO => *index,
+            _ => at.view.acked,
+        };
+        self.executed.stepped(at, committed.0);
     }
 
     fn crashed(&mut self, node: NodeId, survived: u64) {
