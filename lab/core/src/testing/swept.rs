@@ -62,9 +62,9 @@ const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own no
 ///
 /// Each seed adds untimed runs, which delay messages and fire timers at will, and so find bugs that need rare
 /// timing. Two seeds in a thousand also make a guided search, which continues from rare states;
-/// `set("search.steps", 5_000_000)` gives one to every seed. These runs honour [`nodes`](Sweep::nodes), and
-/// `set("liveness.operations", 0)`, which turns the liveness check off. With other settings or fewer faults
-/// they are skipped, and the sweep says so.
+/// `set("search.steps", 5_000_000)` gives one to every seed. These runs honour [`nodes`](Sweep::nodes),
+/// `search.*`, `mixed.*`, `liars.*`, `old_disk.*`, `large_values.*`, and `set("liveness.operations", 0)`, which
+/// turns the liveness check off. With other settings or fewer faults they are skipped, and the sweep says so.
 ///
 /// # Mixed settings
 ///
@@ -355,7 +355,9 @@ impl Sweep {
             let tolerance = subject.fault_tolerance(&Default::default(), nodes);
             (1..=nodes).any(|node| tolerance_allows_wipe(&tolerance, nodes, NodeId(node)))
         };
-        if options.faults.contains(&Fault::Wipe) && !can_lose_a_disk(subject.least_nodes.max(5)) {
+        // A cluster with several roles may have a disk to spare only in the largest of the usual sizes.
+        let mut sizes = subject.least_nodes.max(5)..=subject.least_nodes.max(7);
+        if options.faults.contains(&Fault::Wipe) && !sizes.any(can_lose_a_disk) {
             print_uncaptured(&format!(
                 "warning: {} has `Fault::Wipe` among its faults, but its `tolerance` needs every disk, so none was replaced",
                 subject.name
