@@ -78,8 +78,8 @@
 //! # What is left out
 //!
 //! A server must keep its disk: one that comes back with an empty disk has forgotten its promises, votes and
-//! ballots, and two values may be chosen. Also left out: an address book that changes, sessions that expire,
-//! and a leader that writes to its disk in parallel with its proposals instead of before them.
+//! ballots, and two values may be chosen. Spares must be named at startup. Sessions do not expire, and a
+//! leader writes to its disk before it proposes, and not in parallel.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

@@ -32,6 +32,30 @@ fn the_pages_begin_with_an_example_and_a_command_for_each_use() {
 }
 
 #[test]
+fn the_first_command_of_a_family_tests_it_and_the_page_links_its_examples() {
+    for name in ALGORITHMS.into_iter().chain(["mapreduce"]) {
+        let command = first_command(name);
+        assert!(command.starts_with(&format!("cargo test -p synod-{name} -p synod-{name}-lab")), "{command}");
+
+        for example in ["faults", "stateright", "spec", "traces"] {
+            assert!(
+                introduction(name).contains(&format!("](lab/tests/it/{example}.rs)")),
+                "{name}: {example}"
+            );
+        }
+    }
+
+    for name in [CHECKER, "vector-clock"] {
+        let command = first_command(name).replace('"', "");
+        assert!(command.starts_with(&format!("cargo test -p synod-{name}")), "{command}");
+
+        for example in ["stateright", "spec"] {
+            assert!(introduction(name).contains(&format!("](tests/it/{example}.rs)")), "{name}: {example}");
+        }
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn the_commands_of_the_pages_work() {
     // The labs are started beside the current folder.
@@ -56,6 +80,13 @@ fn the_commands_of_the_pages_work() {
 fn introduction(name: &str) -> String {
     let page = read(&format!("{name}/README.md"));
     page.split("\n## ").next().unwrap_or_default().to_owned()
+}
+
+/// Returns the first line of a crate's README that has a command.
+fn first_command(name: &str) -> String {
+    let page = introduction(name);
+    let has_command = |line: &&str| ["cargo ", "`synod ", "$ "].iter().any(|start| line.contains(start));
+    page.lines().find(has_command).unwrap_or_default().to_owned()
 }
 
 /// Returns the last column of the table `| to | run |`.
@@ -89,9 +120,8 @@ fn with_collector<T>(run: impl FnOnce(&str) -> T) -> (T, usize) {
 
 /// `cargo test` itself runs this module. To start Cargo here could replace the test program while it runs.
 fn assert_names_the_stateright_model(command: &str) {
-    let module = command.strip_prefix("cargo test --test it ").and_then(|filter| filter.strip_suffix("::"));
-    let module = module.unwrap_or_else(|| panic!("`{command}` selects no module"));
+    assert_eq!(command, format!("cargo test -p synod-{CHECKER} stateright::"));
 
-    let source = read(&format!("model-check/tests/it/{module}.rs"));
-    assert!(source.contains("stateright") && source.contains("#[test]\nfn "), "`{command}` checks no model");
+    let source = read(&format!("{CHECKER}/tests/it/stateright.rs"));
+    assert!(source.contains("#[test]\nfn "), "`{command}` checks no model");
 }

@@ -28,6 +28,6 @@ impl From<Exit> for ExitCode {
 }
 
 /// The last paragraph of `--help`.
-pub(crate) const HELP: &str = "Exit codes: 0 all properties hold, 1 a property is violated, 2 usage error, \
+pub(crate) const HELP: &str = "Exit codes: 0 success, 1 a property is violated, 2 usage error, \
                         3 inconclusive, 10 environment error (file system, network), 70 a bug in synod, \
                         130 interrupted.";

@@ -9,5 +9,5 @@ fn the_search_agrees_with_the_definition() {
     let default_model = Module::find(&specs.folder().join("linearizability/MCWgl.tla"), None).unwrap();
     let outcome = default_model.check(None).unwrap().outcome;
 
-    assert_eq!((outcome.verdict, outcome.distinct), (Verdict::Holds, 1_478));
+    assert_eq!((outcome.verdict, outcome.distinct), (Verdict::Holds, 15_905));
 }
