@@ -126,7 +126,10 @@ AllWereDown == /\ \A n \in Asked \cup {C} : HasAnswered(n) /\ n \in failed
 \* without waiting for the other answers, and passes it on.
 LearnHere(r) ==
     /\ r \in up /\ Undecided(r)
-    /\ (r \in failed /\ AllWereDown) \/ \E said \in stands : said.state = Outcome
+    /\ \/ \E said \in stands : said.state = Outcome
+       \/ r \in failed /\ AllWereDown
+       \* The node that ended a total failure may have crashed since it sent its decision.
+       \/ r \in failed /\ \E n \in RM : rmState[n] = Outcome
     /\ rmState' = [rmState EXCEPT ![r] = Outcome]
     /\ turn' = [turn EXCEPT ![r] = "wait"]
     /\ UNCHANGED <<cState, up, failed, got, msgs>>
