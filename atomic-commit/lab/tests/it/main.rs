@@ -79,3 +79,12 @@ fn a_partition_breaks_three_phase_commit() {
         checks::run_sweep::<Commit<ThreePhase>>(50, &[synod_simulator::Fault::Partition], &[]).violated;
     assert!(violated.iter().any(|violated| violated.property == "AC1 Agreement"), "{violated:?}");
 }
+
+#[test]
+fn the_spec_of_three_phase_commit_accepts_rare_runs() {
+    let two_nodes_end_a_total_failure = 174;
+    let decision_outlives_its_sender = 1_254;
+    for seed in [two_nodes_end_a_total_failure, decision_outlives_its_sender] {
+        synod::validate::<Commit<ThreePhase>>(seed..seed + 1);
+    }
+}

@@ -44,3 +44,12 @@ fn the_scopes_of_craq_are_as_pinned() {
 fn the_smallest_scope_of_craq_holds() {
     checks::smallest_scope_holds::<Craq>(include_str!("../../scopes/craq.toml"));
 }
+
+#[test]
+fn the_spec_accepts_rare_runs() {
+    let master_confirms_a_server_that_lost_its_disk = 240;
+    let read_returns_to_a_former_tail = 357;
+    for seed in [master_confirms_a_server_that_lost_its_disk, read_returns_to_a_former_tail] {
+        synod::validate::<Chain>(seed..seed + 1);
+    }
+}
