@@ -1,9 +1,9 @@
 //! A large state reaches a joining server in pieces, despite lost messages and restarts.
 //!
 //! The whole state of these tests takes eight pieces.
-use synod_chain_replication::{Body, Config, Record, Timer};
+use synod_chain_replication::{Body, Config, Epoch, Index, Record, Timer};
 use synod_kv::{Command, Value};
-use synod_protocol::weight;
+use synod_protocol::{Durable, weight};
 
 use crate::cluster::{Cluster, config, done, found, get, put};
 
@@ -83,6 +83,33 @@ fn a_transfer_survives_losses_copies_and_restarts() {
         cluster.network.extend_from_within(..);
         check_joins(&mut cluster);
     }
+}
+
+/// The write changes a key of the pieces that n2 has, so the rest of the later state does not complete them.
+#[test]
+fn pieces_of_two_states_are_not_mixed() {
+    let mut cluster = joining(1);
+    deliver_pieces(&mut cluster, 3);
+    cluster.drop_if(|_| true);
+    assert_eq!(cluster.ask(1, 31, 1, put(0, 8)), [done()]);
+
+    cluster.crash(1);
+    cluster.restart(1);
+    check_joins(&mut cluster);
+    assert_eq!(pieces(&cluster), 3 + 8);
+}
+
+/// If n2 kept its copy, it could acknowledge updates while it has only a part of the state.
+#[test]
+fn the_first_piece_ends_an_earlier_copy() {
+    let mut cluster = joining(1);
+    deliver_pieces(&mut cluster, 8);
+    let mut disk = cluster.node(2).persistent().clone();
+    assert_ne!(disk.copied_in, Epoch(0));
+
+    let first = cluster.records(2).into_iter().find(|record| matches!(record, Record::Piece(_)));
+    disk.apply(&first.expect("a piece has arrived"));
+    assert_eq!((disk.copied_in, disk.last()), (Epoch(0), Index::ZERO));
 }
 
 /// n2 then has one piece, while n1 waits for the receipt of the fourth.

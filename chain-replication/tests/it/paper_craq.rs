@@ -54,6 +54,43 @@ fn other_objects_stay_clean() {
     assert!(!cluster.events().iter().any(|(_, event)| matches!(event, ChainEvent::AskedTail { .. })));
 }
 
+/// An object is dirty also if its write is not the oldest one that is unacknowledged.
+#[test]
+fn every_unacknowledged_write_makes_its_object_dirty() {
+    let mut cluster = Cluster::craq(3);
+    cluster.ask(1, 1, 1, put(7, 1));
+    cluster.call(1, 2, 1, put(8, 2));
+    let write = cluster.call(1, 1, 2, put(7, 2));
+    cluster.deliver_if(|envelope| envelope.message.kind() != "Ack");
+    assert_eq!(cluster.responses_to(write), [done()]);
+
+    let read = cluster.call(2, 3, 1, get(7));
+    cluster.deliver_if(|envelope| envelope.message.kind() != "Ack");
+    assert_eq!(cluster.responses_to(read), [found(2)]);
+}
+
+/// A copy of the tail's reply to an earlier query names a version that has been overwritten since.
+#[test]
+fn a_late_version_answers_no_later_read() {
+    let mut cluster = Cluster::craq(3);
+    cluster.ask(1, 1, 1, put(7, 1));
+    let write = cluster.call(1, 1, 2, put(7, 2));
+    cluster.deliver_kind(1, 2, "Update");
+
+    cluster.call(2, 2, 1, get(7));
+    cluster.deliver_if(|envelope| !matches!(envelope.message.kind(), "Update" | "Version"));
+    let late = cluster.network.iter().find(|envelope| envelope.message.kind() == "Version").cloned();
+    cluster.deliver_if(|envelope| envelope.message.kind() != "Ack");
+    assert_eq!(cluster.responses_to(write), [done()]);
+
+    let read = cluster.call(2, 3, 1, get(7));
+    cluster.deliver_if(|envelope| matches!(envelope.message.kind(), "Confirm" | "Confirmed"));
+    cluster.network.push(late.expect("the tail has replied"));
+    cluster.deliver_kind(3, 2, "Version");
+    cluster.deliver();
+    assert_eq!(cluster.responses_to(read), [found(2)]);
+}
+
 /// The tail's reply is about the time of the question: one for an earlier read does not answer a later one,
 /// and reads do not go back in time from server to server.
 #[test]

@@ -53,3 +53,13 @@ fn the_spec_accepts_rare_runs() {
         synod::validate::<Chain>(seed..seed + 1);
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn rare_transfers_leave_the_committed_state() {
+    let own_state_has_diverged = 639;
+    let later_state_replaces_the_pieces = 1_277;
+    for seed in [own_state_has_diverged, later_state_replaces_the_pieces] {
+        synod::validate::<Chain>(seed..seed + 1);
+    }
+}

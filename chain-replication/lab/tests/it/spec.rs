@@ -4,8 +4,9 @@
 use synod::{check_spec_of, validate_covering};
 use synod_chain_replication_lab::chain::{Chain, Craq};
 
-/// The tail answers updates in `Commit`. The master removes a server in `Exclude`, and the others adopt the new chain
-/// in `Configure`. A read waits until the master has confirmed that the chain is current. `DiscardState` begins to receive a state in pieces.
+/// The tail answers updates in `Commit`. The master removes a server in `Exclude`, and the others adopt the new
+/// chain in `Configure`. A read waits until the master has confirmed that the chain is current. `DiscardState`
+/// begins to receive a state in pieces.
 const ACTIONS: &[&str] = &[
     "Restart",
     "ClientRequest",
@@ -37,7 +38,9 @@ fn the_spec_of_craq_holds() {
     check_spec_of::<Craq>();
 }
 
+/// To read a dirty object, a server asks the tail for the committed version.
 #[test]
 fn runs_of_craq_are_behaviours_of_the_spec() {
-    validate_covering::<Craq>(0..16, ACTIONS);
+    let actions = [ACTIONS, &["AskTail", "TellVersion"]].concat();
+    validate_covering::<Craq>(0..16, &actions);
 }

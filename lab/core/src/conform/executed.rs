@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use synod_kv::{Command, Key, Output, Store};
-use synod_protocol::{Caller, ClientId, Input, Node, NodeId, StateMachine};
+use synod_protocol::{Caller, ClientId, Input, Node, NodeId, Replicated, StateMachine};
 
 use super::audit::{Context, check_response, format_call, short_json};
 
@@ -210,6 +210,29 @@ impl Executed {
             store.apply(command);
         }
         store.query(&Command::Get { key })
+    }
+
+    /// Checks a state that a server has received: it must be the result of the first `index` entries. Sessions
+    /// do not expire here.
+    #[doc(hidden)]
+    pub fn check_state(&self, index: u64, received: &Replicated<Store>) -> Result<(), String> {
+        let Some(entries) = self.log.get(..index as usize) else {
+            return Err(format!("stores the state after entry {index}, which no server has committed"));
+        };
+
+        let mut expected = Replicated::<Store>::default();
+        for committed in entries {
+            if let Entry::Call(client, number, Some(command)) = &committed.entry {
+                expected.apply(*client, *number, command);
+            }
+        }
+
+        if *received != expected {
+            return Err(format!(
+                "stores a state that is not the result of the committed entries up to {index}"
+            ));
+        }
+        Ok(())
     }
 
     /// Checks a response that a client's session has expired.

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use synod_chain_replication::{ChainEvent, Entry as Update, Index, Record};
-use synod_kv::{Command, Output};
-use synod_protocol::{Answer, Caller, Effect, NodeId};
+use synod_kv::{Command, Output, Store};
+use synod_protocol::{Answer, Caller, Durable, Effect, NodeId};
 
 use crate::{
     chain::ChainNode,
@@ -26,16 +26,16 @@ pub(super) struct ChainJudge {
 impl Judge<ChainNode> for ChainJudge {
     fn effect(&mut self, at: &Context<'_, ChainNode>, effect: &Effect<ChainNode>) -> Result<(), String> {
         match effect {
-            // Every stored update must be one that a client requested.
-            Effect::Persist(Record::Updated { entries } | Record::Restored { entries, .. }) => {
-                for Update { caller: Caller { client, number, .. }, command } in entries.iter() {
-                    was_asked(*client, *number, &**command, at.asked(*client, *number).contains(command))?;
-                }
-                Ok(())
+            Effect::Persist(Record::Updated { entries }) => check_requested(at, entries),
+            Effect::Persist(record @ Record::Restored { entries, .. }) => {
+                self.check_transfer(at, record, entries)
             }
-            Effect::Persist(Record::Piece(piece)) => {
+            Effect::Persist(record @ Record::Piece(piece)) => {
                 self.piece_index.insert(at.node, piece.index);
-                Ok(())
+                match &piece.entries {
+                    Some(entries) => self.check_transfer(at, record, entries),
+                    None => Ok(()),
+                }
             }
             Effect::Persist(Record::Committed { index }) => {
                 self.executed.commit(at, index.0, &|index| unacknowledged_update(at, index))
@@ -51,6 +51,11 @@ impl Judge<ChainNode> for ChainJudge {
     }
 
     fn stepped(&mut self, at: &Context<'_, ChainNode>) {
+        let has_new_disk = at.input.is_none() && at.disk.life == 1;
+        if has_new_disk {
+            self.piece_index.remove(&at.node);
+        }
+
         // In the middle of a transfer, a server has no updates. It may still repeat an answer from the sessions
         // that it has received, because the tail has committed those.
         let committed = match self.piece_index.get(&at.node) {
@@ -66,6 +71,20 @@ impl Judge<ChainNode> for ChainJudge {
 }
 
 impl ChainJudge {
+    /// Checks the state that results from the last record of a transfer, which also brings these `updates`.
+    fn check_transfer(
+        &self,
+        at: &Context<'_, ChainNode>,
+        record: &Record<Store>,
+        updates: &[Update<Command>],
+    ) -> Result<(), String> {
+        check_requested(at, updates)?;
+
+        let mut disk = at.disk.clone();
+        disk.apply(record);
+        self.executed.check_state(disk.acked.0, &disk.replicated)
+    }
+
     /// Checks that a read was confirmed, if it has to be, and that it returns the right value.
     fn check_read(&self, at: &Context<'_, ChainNode>, caller: Caller, value: &Output) -> Result<(), String> {
         let asked = at.asked(caller.client, caller.number).iter();
@@ -82,6 +101,14 @@ impl ChainJudge {
             _ => Err(unconfirmed(caller)),
         }
     }
+}
+
+/// Checks that clients have requested these updates.
+fn check_requested(at: &Context<'_, ChainNode>, updates: &[Update<Command>]) -> Result<(), String> {
+    for Update { caller: Caller { client, number, .. }, command } in updates {
+        was_asked(*client, *number, &**command, at.asked(*client, *number).contains(command))?;
+    }
+    Ok(())
 }
 
 /// Returns the update with this index, if the server has it and does not know it to be committed yet.
