@@ -137,6 +137,7 @@ LearnHere(r) ==
 \* As TotalFailure. The coordinator may be the one to ask all others and conclude, also where it takes no part.
 CTotalFailureHere ==
     /\ C \in up /\ AllWereDown
+    /\ cState \notin Decided
     /\ cState' = Outcome
     /\ msgs' = msgs \cup To(IF Ev.commits THEN "Commit" ELSE "Abort", RM)
     /\ UNCHANGED <<rmState, up, failed, got, turn>>

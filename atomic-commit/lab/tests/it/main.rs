@@ -4,6 +4,7 @@
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks as checks;
+use synod_lab_core::conform::drawn::actions_of_seed;
 
 mod faults;
 mod stateright;
@@ -84,7 +85,20 @@ fn a_partition_breaks_three_phase_commit() {
 fn the_spec_of_three_phase_commit_accepts_rare_runs() {
     let two_nodes_end_a_total_failure = 174;
     let decision_outlives_its_sender = 1_254;
-    for seed in [two_nodes_end_a_total_failure, decision_outlives_its_sender] {
+    let uncertain_node_hears_of_a_pre_commit = 93;
+    for seed in
+        [two_nodes_end_a_total_failure, decision_outlives_its_sender, uncertain_node_hears_of_a_pre_commit]
+    {
         synod::validate::<Commit<ThreePhase>>(seed..seed + 1);
+    }
+}
+
+/// Validation excuses any action after a late message, so the tolerated faults must cause none.
+#[test]
+fn the_faults_of_three_phase_commit_keep_it_synchronous() {
+    for seed in 0..32 {
+        let run = actions_of_seed::<Commit<ThreePhase>>(seed).unwrap();
+        let excused = run.actions.iter().find(|(_, action)| !action["beyond"].is_null());
+        assert_eq!(excused, None, "seed {seed}");
     }
 }

@@ -53,6 +53,9 @@ fn runs_of_three_phase_commit_are_behaviours_of_the_spec() {
         "StartPreCommit",
         "PreCommit",
         "HandlePreAck",
+        "TakeOver",
+        "TellState",
+        "HandleState",
     ];
     validate_covering::<Commit<ThreePhase>>(0..32, &actions);
 }
