@@ -1,5 +1,11 @@
 //! Tests against a TLA+ spec. Paths are relative to the package's folder, where Cargo runs tests.
-use std::{collections::BTreeMap, fmt::Write, ops::Range, path::Path};
+use std::{
+    collections::BTreeMap,
+    fmt::Write,
+    io::{self, Write as _},
+    ops::Range,
+    path::Path,
+};
 
 use synod_lab::conform::{Conforms, drawn::actions_of_seed};
 use synod_tla::{Followed, Module, SpecDir, Verdict, follow_with_details};
@@ -10,7 +16,7 @@ const GENERIC_ACTIONS: [&str; 3] = ["Restart", "Crash", "Sync"];
 /// A required action must occur this often, so that the spec has judged it in more than one situation.
 const MIN_OCCURRENCES: usize = 5;
 
-/// Checks a module with the cfg of its name, as `synod spec FILE` does.
+/// Checks a module with the cfg of its name, as `synod spec FILE` does, and prints its warnings.
 ///
 /// # Panics
 /// A property is violated, and the message has the counterexample. Or there is no verdict, and the message
@@ -42,6 +48,11 @@ fn check_module(file: &Path) {
         Ok(report) => report,
         Err(error) => panic!("{error}"),
     };
+    for warning in &report.warnings {
+        // The test harness would hide the output of `eprintln!` if the test passes.
+        let _ = writeln!(io::stderr(), "warning: {}: {warning}", file.display());
+    }
+
     let Verdict::Violated(violation) = report.outcome.verdict else { return };
 
     let mut text = format!("{}: {violation} is violated", file.display());
@@ -88,8 +99,8 @@ pub fn validate_covering<A: Conforms>(seeds: Range<u64>, required_actions: &[&st
         let count = counts.get(*action).copied().unwrap_or_default();
         assert!(
             count >= MIN_OCCURRENCES,
-            "the runs take {action} {count} times, and not {MIN_OCCURRENCES}: check its spelling, or add seeds\n\
-             validated actions: {counts:?}"
+            "the runs take {action} {count} times, but must take it at least {MIN_OCCURRENCES} times: check its \
+             spelling, or add seeds\nvalidated actions: {counts:?}"
         );
     }
 }

@@ -142,7 +142,7 @@ fn validate(
         ValidationEnd::Reached { states } => (Followed::Accepted { states }, Vec::new()),
         ValidationEnd::Stuck { matched, before } => {
             let event = &events[matched];
-            let rejected = diagnose(&mut stepper, &before, matched, event)?;
+            let rejected = diagnose(spec, &mut stepper, &before, matched, event)?;
             let state = before.first().map_or(&[][..], Vec::as_slice);
             let details = details(
                 rejected.conjunct.as_deref(),
@@ -248,6 +248,7 @@ enum ValidationEnd {
 
 /// Says why the spec does not allow this event, which comes after `matched` others.
 fn diagnose(
+    spec: &TraceSpec<'_>,
     stepper: &mut Stepper<'_>,
     before: &[State],
     matched: usize,
@@ -259,6 +260,13 @@ fn diagnose(
     } else if let StepOutcome::Breaks { property, state } = stepper.step(before, matched)? {
         let conjunct = stepper.failing_in_property(&property, &state);
         (format!("{action} is enabled, but then the property {property} is violated"), conjunct)
+    } else if action == "Look" && spec.lacks_action(action) {
+        (
+            "Look is not enabled: the node's recorded state changes in a step without an action".to_owned(),
+            None,
+        )
+    } else if spec.lacks_action(action) {
+        (format!("{action} is not enabled: {}.tla has no action of this name", spec.module), None)
     } else {
         // Two weaker events locate the cause. If the action fits without the recorded state, that state is
         // wrong. If not even `Receive` fits, the message was never sent. `try_instead` returns the states

@@ -108,7 +108,9 @@ impl Module {
 
         let folder = folder_of(tla);
         let name = tla.file_stem().unwrap_or_default().to_string_lossy();
-        let cfgs = cfgs_in(folder);
+        let mut cfgs = cfgs_in(folder);
+        // The cfg of a trace spec fits no other module.
+        cfgs.retain(|file| !file.ends_with(".follow.cfg") || file.starts_with(&format!("{name}.")));
         let is_its_own = |file: &String| file.starts_with(&format!("{name}."));
         let mut its_own: Vec<_> = cfgs.iter().filter(|file| is_its_own(file)).cloned().collect();
         if its_own.is_empty() || cfg.is_some() {

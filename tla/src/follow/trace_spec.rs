@@ -1,12 +1,13 @@
 //! Reads a trace spec: a TLA+ module that steps through a recorded run.
 //!
 //! Its constant `Trace` is the sequence of events, and its variable `l` the position in that sequence.
-use std::path::PathBuf;
+use std::{fs, path::PathBuf};
 
 use serde_json::Value as Json;
 
 use crate::{
     Engine, SpecDir, TlaError,
+    module::folder_of,
     translate::{Purpose, SpecError, TranslatedModel, translate},
 };
 
@@ -40,6 +41,14 @@ impl<'a> TraceSpec<'a> {
     /// Translates the spec for the evaluator. With `keeps_source_text`, conditions keep their text, so that a
     /// rejection can quote them.
     pub(super) fn translate(&self, keeps_source_text: bool) -> Result<TranslatedModel, TlaError> {
+        if self.tla.is_file() && !self.cfg.is_file() {
+            let why = format!(
+                "there is no {}; write one with lines such as `SPECIFICATION TraceSpec` and `INVARIANT TypeOK`",
+                self.cfg.display()
+            );
+            return Err(TlaError::BadModule { path: self.tla.clone(), why });
+        }
+
         let supplied_constants: Vec<&str> =
             self.constants.iter().map(|(name, _)| *name).chain([TRACE]).collect();
         let optional_definitions = [ONLY_RECEIVED, TIDY];
@@ -59,6 +68,19 @@ impl<'a> TraceSpec<'a> {
             ));
         }
         Ok(model)
+    }
+
+    /// Returns whether the trace spec reads the names of actions, but no module in its folder has this one.
+    pub(super) fn lacks_action(&self, name: &str) -> bool {
+        let mut modules = String::new();
+        for file in fs::read_dir(folder_of(&self.tla)).into_iter().flatten().flatten() {
+            if file.path().extension().is_some_and(|extension| extension == "tla") {
+                let Ok(bytes) = fs::read(file.path()) else { return false };
+                modules += &String::from_utf8_lossy(&bytes);
+            }
+        }
+
+        modules.contains(".action") && !modules.contains(&format!("\"{name}\""))
     }
 
     pub(super) fn spec_error(&self, why: impl Into<String>) -> TlaError {

@@ -189,6 +189,26 @@ fn throw(faces: u32) -> Value {
     json!({"action": "Throw", "node": "n1", "faces": faces})
 }
 
+#[test]
+fn a_misspelt_action_is_named_without_a_conjunct_of_another() {
+    let events = [json!({"action": "StartPrevote", "node": "n1"})];
+    let Followed::Rejected(rejected) = validate_raft_trace(&events) else { panic!("it is accepted") };
+    assert_eq!(rejected.why, "StartPrevote is not enabled: raft/RaftTrace.tla has no action of this name");
+    assert_eq!(rejected.conjunct, None);
+}
+
+#[test]
+fn a_missing_cfg_gets_a_remedy_that_fits_its_module() {
+    let specs = dice_specs("");
+    specs.write("dice/Dice.tla", "---- MODULE Dice ----\n====\n").expect("it can be written");
+    let error = Module::find(&specs.folder().join("dice/Dice.tla"), None).expect_err("it has no cfg");
+    assert!(error.to_string().contains("there is no Dice.cfg; write one"), "{error}");
+
+    fs::remove_file(specs.folder().join("dice/DiceTrace.follow.cfg")).expect("it exists");
+    let error = follow(&specs, "dice/Dice", &[], &[throw(6)]).expect_err("it has no cfg");
+    assert!(error.to_string().contains("DiceTrace.follow.cfg; write one"), "{error}");
+}
+
 /// The trace does not say what was thrown, so each face gives a matching state.
 #[test]
 #[ignore = "slow"]
