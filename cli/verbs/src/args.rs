@@ -197,8 +197,13 @@ pub(crate) struct SweepArgs {
     pub json: bool,
 }
 
+const DOCTOR_EXAMPLES: &str = "\
+Examples:
+  # Check that each of 20 seeds always gives the same run
+  synod doctor --determinism --algorithm raft --seeds 20";
+
 #[derive(Debug, Args)]
-#[command(after_help = exit::HELP)]
+#[command(after_help = format!("{DOCTOR_EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct DoctorArgs {
     /// Run each seed four times and compare the runs: twice in this process, once in a new process, and once
     /// with another implementation of the simulator's event queue

@@ -15,7 +15,7 @@ pub(crate) use check::conform;
 const EXAMPLES: &str = "\
 Examples:
   # Record a run, and validate its trace
-  synod run raft --seed 7 --ops 100 --faults none
+  synod run raft --seed 7 --ops 100 --whole
   synod conform synod-out/raft-seed-7/trace.jsonl
 
   # Validate any program's log against your own spec

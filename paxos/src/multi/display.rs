@@ -12,7 +12,7 @@ use synod_protocol::{Note, note};
 use synod_protocol::StateMachine;
 
 use super::{
-    Accept, Accepted, MultiPaxosEvent, MultiPaxosMessage, Objection, Promise, Request, Response, Value,
+    Accept, Accepted, MultiPaxosEvent, MultiPaxosMessage, Objection, Promise, Request, Response, Slot, Value,
 };
 
 /// `Prepare 2.1 after 5`, `Accept 2.1: 6 = command, no-op`. The commands themselves would be too long.
@@ -132,6 +132,10 @@ impl MultiPaxosEvent {
             }
             Promised { ballot, .. } => note!("promises ballot {ballot}").agrees(),
             GotPromise { ballot, acceptor } => Note::silent().gets_vote(*acceptor, ballot),
+            BecameLeader { ballot, recovered: Slot(0) } => note!("LEADS BALLOT {ballot}")
+                .because("it has no slot to recover")
+                .major()
+                .leads("ballot", ballot),
             BecameLeader { ballot, recovered } => note!("LEADS BALLOT {ballot}")
                 .because(format!("it recovers the slots up to {recovered}"))
                 .major()

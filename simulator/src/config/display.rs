@@ -110,7 +110,8 @@ impl fmt::Display for Config {
 impl Config {
     fn write_scenario(&self, f: &mut fmt::Formatter<'_>, scenario: &Scenario) -> fmt::Result {
         let Scenario { name, rules, heal_at, .. } = scenario;
-        writeln!(f, "scenario = {name:?}, {} rules", rules.len())?;
+        let noun = if rules.len() == 1 { "rule" } else { "rules" };
+        writeln!(f, "scenario = {name:?}, {} {noun}", rules.len())?;
 
         for (Rule { when, pick: alternatives }, number) in rules.iter().zip(1..) {
             // An extra setting may replace the action's own victims.

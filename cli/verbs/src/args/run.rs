@@ -21,13 +21,13 @@ Examples:
   # Inject only these faults, and print every event
   synod run raft --faults crash,partition -v
 
-  # Make a small run without faults, whose trace is easy to read
+  # Make a small run without faults
   synod run raft --faults none --nodes 3 --ops 50
 
   # Let the seed choose faults, sizes and workload (swarm testing)
   synod run raft --swarm
 
-  # Inject the faults that a file scripts
+  # Inject the faults that a file scripts (this one is in Synod's checkout)
   synod run raft --scenario scenarios/leader-hunt.toml
 
   # Crash the head, the tail and a middle server of a chain
@@ -74,7 +74,7 @@ pub(crate) struct RunArgs {
     pub scenario: Option<PathBuf>,
 
     /// Override a setting of the simulator (network.loss=10%, disk.checksums=false, client.think=0ms..5ms) or
-    /// of the nodes (node.window=8, node.quorums.phase_1=4). --verbose prints all settings (docs/settings.md)
+    /// of the nodes (node.window=8, node.quorums.phase_1=4). docs/settings.md lists them
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_run_setting)]
     pub set: Vec<Setting>,
 
@@ -133,7 +133,7 @@ pub(crate) struct RunArgs {
     #[arg(long)]
     pub json: bool,
 
-    /// Print all settings, counts and events, such as every candidacy and vote
+    /// Print the simulator's settings, all counts, and minor events such as every candidacy and vote
     #[arg(short, long)]
     pub verbose: bool,
 }

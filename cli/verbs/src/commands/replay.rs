@@ -24,8 +24,16 @@ use crate::{
     film::{self, TimelineArgs},
 };
 
+const EXAMPLES: &str = "\
+Examples:
+  # Draw a counterexample, and check that it still fails
+  synod replay bug.replay.jsonl
+
+  # Print the state of n2 after step 5
+  synod replay bug.replay.jsonl --until 5 --state n2";
+
 #[derive(Debug, Args)]
-#[command(after_help = exit::HELP)]
+#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct ReplayArgs {
     /// A counterexample from `synod sweep`, `synod check` or `synod shrink`
     pub file: PathBuf,

@@ -29,8 +29,13 @@ use crate::{
     film::TimelineArgs,
 };
 
+const EXAMPLES: &str = "\
+Examples:
+  # Reduce a failed run to a short counterexample
+  synod shrink synod-out/raft-seed-7/trace.jsonl --out bug.replay.jsonl";
+
 #[derive(Debug, Args)]
-#[command(after_help = exit::HELP)]
+#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct ShrinkArgs {
     /// A counterexample, or the trace.jsonl of a run that failed
     pub file: PathBuf,

@@ -58,13 +58,16 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
     }
 
     let (algorithm, trace) = algorithm_and_trace(args)?;
-    if algorithm.is_none() && is_foreign_json(trace) {
-        let file = trace.display();
-        return Err(Failure::usage(anyhow!(
-            "{file} is not a trace from `synod run` or `synod merge`\n  {WITH_SPEC}"
-        )));
-    }
-    let algorithm = algorithm.map_or_else(|| algorithm_in(trace), Ok)?;
+    let algorithm = match algorithm.map_or_else(|| algorithm_in(trace), Ok) {
+        Ok(algorithm) => algorithm,
+        Err(_) if lacks_header(trace) => {
+            let file = trace.display();
+            return Err(Failure::usage(anyhow!(
+                "{file} is not a trace from `synod run` or `synod merge`\n  {WITH_SPEC}"
+            )));
+        }
+        Err(failure) => return Err(failure),
+    };
     let Some(Spec { name: spec, read }) = algorithm.spec else {
         return Err(Failure::usage(anyhow!(
             "{} has no TLA+ spec to validate traces against",
@@ -102,7 +105,9 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
             let count = events.len();
             println!("accepted: {count} actions of {nodes} nodes are a behaviour of {spec}.tla");
             if let Some(step) = left_out_from {
-                println!("the trace has no step {step}: `synod run` with --whole records all of a long run");
+                println!(
+                    "this covers only the steps before {step}: `synod run` with --whole records all of a long run"
+                );
             }
             Exit::Holds
         }
@@ -127,8 +132,8 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
     })
 }
 
-/// Returns whether a file begins with JSON that lacks the `schema` of Synod's headers.
-fn is_foreign_json(path: &Path) -> bool {
+/// Returns whether a file begins with anything but JSON with the `schema` of Synod's headers.
+fn lacks_header(path: &Path) -> bool {
     /// A log may be one large array, which is not worth reading for a hint.
     const MAX_BYTES: u64 = 1 << 20;
     // A pipe can be read only once.
@@ -136,6 +141,6 @@ fn is_foreign_json(path: &Path) -> bool {
         && File::open(path).is_ok_and(|file| {
             let mut values = serde_json::Deserializer::from_reader(BufReader::new(file.take(MAX_BYTES)))
                 .into_iter::<Json>();
-            matches!(values.next(), Some(Ok(first)) if first.get("schema").is_none())
+            !matches!(values.next(), Some(Ok(first)) if first.get("schema").is_some())
         })
 }

@@ -100,7 +100,10 @@ fn snapshot(config: &Config, node: u32) -> Result<Exit, Failure> {
     let written = client.snapshot(NodeId(node));
     let written =
         written.map_err(|why| Failure::environment(anyhow!("n{node} has written no snapshot: {why}")))?;
-    println!("n{node} has written {} bytes in place of its first {} records", written.bytes, written.records);
+    println!(
+        "n{node} has written {} bytes in place of its log up to record {}",
+        written.bytes, written.records
+    );
     if let Some((last, committed)) =
         last.zip(index_in_view("commit_index").or_else(|| index_in_view("chosen")))
         && committed < last

@@ -144,7 +144,7 @@ impl PaxosSummary {
         };
 
         let delay = at - first_learned_at;
-        note.because(format!("{chosen}, which it learns {:.1} s after the first", delay.as_secs_f64()))
+        note.because(format!("{chosen}, which it learns {:.3} s after the first", delay.as_secs_f64()))
             .major_if(delay >= LATE)
     }
 

@@ -202,7 +202,7 @@ impl Report {
             "{BAD}✗ {}{BAD:#}: {message}",
             synod_protocol::Violation::heading_of(property, message)
         ));
-        lines.push(format!("  {actions}, of {depth} on the checker's path"));
+        lines.push(format!("  {actions}; the checker found it at depth {depth}"));
         lines.push(match self.larger_budget_of_violation() {
             Some(budget) => format!("  found by a walk beyond these bounds, with the budget {budget}"),
             None => "  found within these bounds".to_owned(),
