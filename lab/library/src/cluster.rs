@@ -171,8 +171,8 @@ impl Cluster {
     }
 
     /// Injects only these classes of faults. Each seed draws some of them. Without any of `Loss`,
-    /// `Duplication`, `Delay`, `Partition`, `Crash` and `Pause`, a seed leaves out its two runs without a
-    /// clock, and a counterexample keeps its times.
+    /// `Duplication`, `Delay`, `Partition`, `Crash` and `Pause`, a seed leaves out its untimed runs, and a
+    /// counterexample keeps its times.
     ///
     /// # Panics
     /// Panics if `Fault::Wipe` is among them.

@@ -85,10 +85,8 @@ fn a_partition_breaks_three_phase_commit() {
 fn the_spec_of_three_phase_commit_accepts_rare_runs() {
     let two_nodes_end_a_total_failure = 174;
     let decision_outlives_its_sender = 1_254;
-    let uncertain_node_hears_of_a_pre_commit = 93;
-    for seed in
-        [two_nodes_end_a_total_failure, decision_outlives_its_sender, uncertain_node_hears_of_a_pre_commit]
-    {
+    let takeover_spreads_a_pre_commit = 93;
+    for seed in [two_nodes_end_a_total_failure, decision_outlives_its_sender, takeover_spreads_a_pre_commit] {
         synod::validate::<Commit<ThreePhase>>(seed..seed + 1);
     }
 }

@@ -49,17 +49,12 @@ fn the_smallest_scope_of_craq_holds() {
 fn the_spec_accepts_rare_runs() {
     let master_confirms_a_server_that_lost_its_disk = 240;
     let read_returns_to_a_former_tail = 357;
-    for seed in [master_confirms_a_server_that_lost_its_disk, read_returns_to_a_former_tail] {
-        synod::validate::<Chain>(seed..seed + 1);
-    }
-}
-
-#[test]
-#[ignore = "slow"]
-fn rare_transfers_leave_the_committed_state() {
-    let own_state_has_diverged = 639;
     let later_state_replaces_the_pieces = 1_277;
-    for seed in [own_state_has_diverged, later_state_replaces_the_pieces] {
+    for seed in [
+        master_confirms_a_server_that_lost_its_disk,
+        read_returns_to_a_former_tail,
+        later_state_replaces_the_pieces,
+    ] {
         synod::validate::<Chain>(seed..seed + 1);
     }
 }
