@@ -474,10 +474,10 @@ fn breach(edge: &Edge<'_>) -> Option<String> {
     }
     let is_part_of =
         |name: &str| edge.to.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'));
-    if let Some((name, owners, why)) = RESERVED.iter().find(|(name, ..)| is_part_of(name)) {
-        if !owners.contains(&from) {
-            return Some(format!("only {owners:?} may name {name}: {why}"));
-        }
+    if let Some((name, owners, why)) = RESERVED.iter().find(|(name, ..)| is_part_of(name))
+        && !owners.contains(&from)
+    {
+        return Some(format!("only {owners:?} may name {name}: {why}"));
     }
     let allowed = edge.in_tests || rule.others == ANY || rule.others.contains(&edge.to);
     (!allowed).then(|| format!("{from} needs no more than {:?}", rule.others))
