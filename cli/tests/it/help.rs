@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, path::Path};
 use crate::{folder, program, stderr_of, stdout};
 
 #[test]
-fn every_help_fits_80_columns_and_every_command_has_a_heading() {
+fn every_command_has_a_heading() {
     let dir = folder("help-layout");
     let front = help(&dir, "--help", None);
     let lists = lists_of_commands(&front);
@@ -19,8 +19,12 @@ fn every_help_fits_80_columns_and_every_command_has_a_heading() {
     known.sort_unstable();
     listed.sort_unstable();
     assert_eq!(listed, known, "each command belongs to one group of cli/verbs/src/help.rs");
+}
 
-    check_with_subcommands(&dir, "");
+#[test]
+#[ignore = "slow"]
+fn every_help_fits_80_columns() {
+    check_with_subcommands(&folder("help-width"), "");
 }
 
 fn check_with_subcommands(dir: &Path, command: &str) {

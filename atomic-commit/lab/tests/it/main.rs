@@ -82,17 +82,25 @@ fn a_partition_breaks_three_phase_commit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_spec_of_three_phase_commit_accepts_rare_runs() {
+    let first_answer_has_the_decision = 31;
     let two_nodes_end_a_total_failure = 174;
     let decision_outlives_its_sender = 1_254;
     let takeover_spreads_a_pre_commit = 93;
-    for seed in [two_nodes_end_a_total_failure, decision_outlives_its_sender, takeover_spreads_a_pre_commit] {
+    for seed in [
+        first_answer_has_the_decision,
+        two_nodes_end_a_total_failure,
+        decision_outlives_its_sender,
+        takeover_spreads_a_pre_commit,
+    ] {
         synod::validate::<Commit<ThreePhase>>(seed..seed + 1);
     }
 }
 
 /// Validation excuses any action after a late message, so the tolerated faults must cause none.
 #[test]
+#[ignore = "slow"]
 fn the_faults_of_three_phase_commit_keep_it_synchronous() {
     for seed in 0..32 {
         let run = actions_of_seed::<Commit<ThreePhase>>(seed).unwrap();

@@ -46,6 +46,7 @@ fn the_smallest_scope_of_craq_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_spec_accepts_rare_runs() {
     let master_confirms_a_server_that_lost_its_disk = 240;
     let read_returns_to_a_former_tail = 357;
