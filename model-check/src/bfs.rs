@@ -182,6 +182,9 @@ impl<'a> Visited<'a> {
         let mut level = 0_u16;
         let (violating_path, is_exhausted) = loop {
             let waiting = frontier.advance();
+
+            // The least fingerprint decides among equally short violations. It covers the violation's
+            // message, so a reworded message can make the search report another of them.
             let violating = lock(&self.violating).iter().min().copied();
             if let Some(violating) = violating {
                 break (Some(self.path_to(violating)), false);

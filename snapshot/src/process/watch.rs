@@ -177,8 +177,7 @@ impl<A: Application> Watch<A> {
     fn check_channel_states(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
         let mut unexplained = part.channels.clone();
         let incoming = self.messages.range((id, NodeId(0), 0)..=(id, NodeId(u32::MAX), u64::MAX));
-        let rule = "a channel's state must be exactly the messages sent before the cut and received after it";
-        let wrong = |explanation| Err(Violation::new(CHANNEL_STATES, format!("{explanation}; {rule}")));
+        let wrong = |explanation| Err(Violation::new(CHANNEL_STATES, explanation));
         for ((_, from, _), TrackedMessage { message, sent_after, received_after }) in incoming {
             if *sent_after >= snapshot || received_after.is_some_and(|after| after < snapshot) {
                 continue;
