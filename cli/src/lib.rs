@@ -34,15 +34,3 @@ pub mod compare {
             .collect()
     }
 }
-
-/// The paths used by tests that `synod sweep` and `synod shrink` of version 0.1.0 generated.
-#[cfg(feature = "algorithms")]
-#[doc(hidden)]
-pub use synod_lab::{atomic_commit, chain, chain_raft, multi_paxos as multipaxos, paxos, raft};
-#[doc(hidden)]
-pub mod replay {
-    #[deprecated(note = "use `synod::check_replay`")]
-    pub fn holds<A: synod_lab::Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
-        synod_lab::check_replay::<A>(text)
-    }
-}

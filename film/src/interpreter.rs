@@ -14,7 +14,6 @@ use crate::{
 };
 
 /// Reads the steps of a trace with the types of its algorithm.
-#[allow(deprecated, reason = "a renamed method calls its former name")]
 pub trait Interpreter: Debug {
     /// Interprets a step of a node, given its line in the trace file. Steps come in order.
     fn step(&mut self, line: &[u8]) -> Interpretation;
@@ -64,21 +63,13 @@ pub trait Interpreter: Debug {
     /// Returns the node's rows after the last interpreted step, which are empty if unknown. With `None`, the
     /// timeline draws the lists in the node's view.
     fn state_rows(&mut self) -> Option<Vec<Row>> {
-        self.holds()
+        None
     }
 
     /// Reports the nodes' rows at moments after a gap in the trace. The moments are in the order of their
     /// steps, and `found` takes the index of a moment with its rows, in the same order.
     fn holds_at(&mut self, moments: &[Moment], found: &mut dyn FnMut(usize, Vec<Row>)) {
         let _ = (moments, found);
-    }
-
-    // The rest are former names. They hold the defaults, so that an implementation may override either name.
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `state_rows`")]
-    fn holds(&mut self) -> Option<Vec<Row>> {
-        None
     }
 }
 

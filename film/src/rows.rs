@@ -8,9 +8,6 @@ use std::{
 /// A row keeps its last cells only, so that a step of a node with a long log costs no more than one with a
 /// short log.
 pub const MAX_CELLS: usize = 24;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_CELLS`")]
-pub const MOST_CELLS: usize = MAX_CELLS;
 
 /// A cell has room for a few words. A longer text is cut to this many characters.
 const MAX_CHARACTERS: usize = 60;

@@ -196,14 +196,8 @@ pub struct Page {
 impl Page {
     /// The maximum number of names in a page.
     pub const MAX_NAMES: usize = 1_000;
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `MAX_NAMES`")]
-    pub const MOST_NAMES: usize = Self::MAX_NAMES;
     /// A page ends with the name that brings it to this many bytes.
     pub const MAX_BYTES: usize = 64 << 10;
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `MAX_BYTES`")]
-    pub const MOST_BYTES: usize = Self::MAX_BYTES;
 }
 
 /// Why the store refuses a write.

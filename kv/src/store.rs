@@ -102,14 +102,8 @@ impl Store {
     /// No write takes [`bytes`](Store::bytes) past this. All replicas must agree on it, so it is not a
     /// setting.
     pub const MAX_BYTES: u64 = 2 << 30;
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `MAX_BYTES`")]
-    pub const MOST_BYTES: u64 = Self::MAX_BYTES;
     /// No append takes a value past this length. gRPC's clients refuse an answer of more than 4 MiB.
     pub const MAX_VALUE_BYTES: u64 = 4_000_000;
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `MAX_VALUE_BYTES`")]
-    pub const MOST_VALUE_BYTES: u64 = Self::MAX_VALUE_BYTES;
     /// Each key counts this many bytes in addition to its name and value, which is about its overhead in
     /// memory.
     pub const BYTES_PER_KEY: u64 = 160;

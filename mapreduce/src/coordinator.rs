@@ -57,15 +57,9 @@ pub enum Response<O: synod_protocol::Data> {
 
 /// "There are practical bounds on how large M and R can be" (§3.5): the coordinator remembers each task.
 pub const MAX_TASKS: u64 = 1 << 20;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_TASKS`")]
-pub const MOST_TASKS: u64 = MAX_TASKS;
 
 /// The maximum number of later jobs that may be accepted while a job waits to start.
 pub const MAX_LATER_JOBS: u64 = 64;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_LATER_JOBS`")]
-pub const MOST_LATER: u64 = MAX_LATER_JOBS;
 
 type Out<J> = Effects<Coordinator<J>>;
 

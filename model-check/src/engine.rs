@@ -415,35 +415,4 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 }
 
-impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// # Errors
-    /// The node cannot be checked.
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `check_with_goal_path`")]
-    pub fn check_showing(
-        self,
-        goal: &str,
-        engine: Engine,
-        threads: usize,
-        limits: &Limits,
-        progress: &Progress<'_>,
-    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
-        self.check_with_goal_path(goal, engine, threads, limits, progress)
-    }
-
-    /// # Errors
-    /// The node cannot be checked.
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `check_paths`")]
-    pub fn check_ways(
-        self,
-        goal: &str,
-        engine: Engine,
-        threads: usize,
-        limits: &Limits,
-        progress: &Progress<'_>,
-        path_checker: &mut PathChecker<'_, N>,
-    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
-        self.check_paths(goal, engine, threads, limits, progress, path_checker)
-    }
-}
+impl<N: Node, W: Watch<N>> Cluster<N, W> {}

@@ -168,16 +168,3 @@ pub use paths::PathChecker;
 mod symmetry_core;
 #[cfg(feature = "stateright")]
 mod with_stateright;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ActionPath`")]
-pub use self::ActionPath as Way;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `CrashModel`")]
-pub use self::CrashModel as Cursors;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `GoalResult`")]
-pub use self::GoalResult as CameAbout;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `PathChecker`")]
-pub use self::PathChecker as WayJudge;

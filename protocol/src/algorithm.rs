@@ -29,12 +29,7 @@ pub trait Algorithm: Sized + 'static {
     const NAME: &'static str;
 
     /// The smallest cluster that works.
-    #[allow(deprecated, reason = "an algorithm may override the former name")]
-    const MIN_NODES: u32 = Self::LEAST_NODES;
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `MIN_NODES`")]
-    const LEAST_NODES: u32 = 1;
+    const MIN_NODES: u32 = 1;
 
     /// Whether nodes [sign](crate::Effects::sign) statements. Real nodes then start only with keys.
     const SIGNS: bool = false;

@@ -253,14 +253,4 @@ impl fmt::Display for Mutation {
     }
 }
 
-impl Liars {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `nodes_and_twins`")]
-    pub fn places(&self, nodes: u32) -> u32 {
-        self.nodes_and_twins(nodes)
-    }
-}
-
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_PLACES`")]
-pub const MOST_PLACES: u32 = MAX_PLACES;
+impl Liars {}

@@ -179,18 +179,6 @@ pub mod contract;
 
 pub mod by_hand;
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `mix64`")]
-pub use digest::mix64 as stir;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Borrowed`")]
-pub use call::Borrowed as Lent;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `StepKind`")]
-pub use step::StepKind as What;
-
 /// The example of the README is compiled and run.
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]

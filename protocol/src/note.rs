@@ -266,10 +266,4 @@ impl Note {
     }
 }
 
-impl Note {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `text_with_reason`")]
-    pub fn explained(&self) -> Option<String> {
-        self.text_with_reason()
-    }
-}
+impl Note {}

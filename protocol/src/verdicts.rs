@@ -113,10 +113,4 @@ impl Serialize for Verdicts {
     }
 }
 
-impl Verdict {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `holds_unless_unchecked`")]
-    pub fn unless(reason: Option<impl Into<String>>) -> Verdict {
-        Verdict::holds_unless_unchecked(reason)
-    }
-}
+impl Verdict {}

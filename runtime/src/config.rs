@@ -16,9 +16,6 @@ use toml::Spanned;
 
 /// A node has a stream to each other one, so the streams grow with the square of this.
 pub const MAX_NODES: u32 = 99;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_NODES`")]
-pub const MOST_NODES: u32 = MAX_NODES;
 const MAX_BYTES: u64 = 1 << 20;
 
 /// A cluster of 1 to [`MAX_NODES`] nodes, as its file `cluster.toml` describes it to nodes and clients.

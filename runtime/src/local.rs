@@ -191,12 +191,6 @@ impl Local {
             |(_, message)| message.lines().take(2).collect::<Vec<_>>().join(" ") + &hint,
         )
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `last_error`")]
-    pub fn last_words(&self, id: NodeId) -> String {
-        self.last_error(id)
-    }
 }
 
 impl Drop for Local {

@@ -13,7 +13,6 @@
 //! | `draws` | the numbers that identify a random decision in a replay file |
 //! | `errors` | details that errors and violations carry in their text |
 //! | `tally` | verdicts, stored beside the coverage counts |
-//! | `renamed` | the earlier names of methods |
 pub(crate) mod settings;
 mod decode;
 mod mixed;
@@ -29,5 +28,3 @@ pub use errors::{panic_place, panic_step};
 
 mod tally;
 pub(crate) use tally::StoredVerdicts;
-
-mod renamed;

@@ -251,11 +251,3 @@ impl Deviation {
         }
     }
 }
-
-// These former names stay for code that was written against earlier releases.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `TrialResult`")]
-pub type Verdict = TrialResult;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `record_deviations`")]
-pub use self::record_deviations as note;

@@ -174,11 +174,6 @@ pub mod deviations;
 pub mod untimed;
 pub mod shrinking;
 
-mod time_travel;
-#[doc(hidden)]
-#[allow(deprecated, reason = "released paths stay")]
-pub use time_travel::{Replay, Steppable, Steppable as Machine, TimeTravel};
-
 mod journal;
 pub use journal::{Divergence, Entry, Journal};
 
@@ -204,20 +199,3 @@ pub use draw::{Draws, Site, mix};
 
 mod queue;
 pub use queue::QueueKind;
-
-// These former names stay for code that was written against earlier releases.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Override`")]
-pub type Turned = Override;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ReuseResponse`")]
-pub use self::ReuseResponse as Repeat;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `catch_node_panic`")]
-pub use self::catch_node_panic as inside_node;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `deviations`")]
-pub use self::deviations as keyed;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `DynObserver`")]
-pub type Eyes<'a, N> = DynObserver<'a, N>;

@@ -42,7 +42,3 @@ pub fn report_progress(progress: Progress) -> bool {
     MONITOR
         .with_borrow_mut(|monitor| monitor.as_mut().is_none_or(|should_continue| should_continue(progress)))
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `report_progress`")]
-pub use self::report_progress as goes_on;

@@ -325,18 +325,4 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         };
         FinishedRun { outcome, failure, requirements, link_usage }
     }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `must_restart`")]
-    #[must_use]
-    pub fn comes_back(self, must_restart: fn(NodeId) -> bool) -> Self {
-        self.must_restart(must_restart)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `pending_work`")]
-    #[must_use]
-    pub fn unsettled(self, pending_work: fn(&N) -> Option<String>) -> Self {
-        self.pending_work(pending_work)
-    }
 }

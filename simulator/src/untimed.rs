@@ -94,35 +94,3 @@ mod simplify;
 
 mod by_age;
 pub use by_age::named_by_age;
-
-// These former names stay for code that was written against earlier releases.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Counterexample`")]
-pub type Tale<N> = Counterexample<N>;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ActionExtractor`")]
-pub use self::ActionExtractor as Extract;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `LivenessCheck`")]
-pub use self::LivenessCheck as Expected;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RandomChoices`")]
-pub use self::RandomChoices as Chance;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `UntimedCluster`")]
-pub use self::UntimedCluster as World;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `WalkOptions`")]
-pub use self::WalkOptions as Moves;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `WalkSegment`")]
-pub use self::WalkSegment as Leg;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `random_walk`")]
-pub use self::random_walk as in_moves;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `random_walk_repeating`")]
-pub use self::random_walk_repeating as in_repeating_moves;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `run_fault_free`")]
-pub use self::run_fault_free as in_fair_weather;

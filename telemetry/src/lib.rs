@@ -105,25 +105,3 @@ pub mod live;
 
 #[cfg(feature = "real")]
 pub mod real;
-
-/// The earlier name of [`live`], with the items that it had then.
-#[cfg(feature = "grpc")]
-pub mod grpc {
-    pub use crate::live::{ExportError, Exporter, Timeouts as Patience};
-}
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `BuildSpansError`")]
-pub use self::BuildSpansError as TellError;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `LeadershipChange`")]
-pub use self::LeadershipChange as Turn;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `SpanBuilder`")]
-pub use self::SpanBuilder as Teller;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `TraceKey`")]
-pub use self::TraceKey as Story;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `build_spans`")]
-pub use self::build_spans as tell;

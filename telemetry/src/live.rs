@@ -361,7 +361,3 @@ impl Exporter {
         Some(wait)
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Timeouts`")]
-pub use self::Timeouts as Patience;

@@ -410,7 +410,6 @@ impl Milestone {
 /// Each call and each leader change also gets a summary trace, with one span for each request and its reply.
 /// [`request_span_name`](Narrator::request_span_name) and [`describe`](Narrator::describe) supply the names
 /// of those spans.
-#[allow(deprecated, reason = "a renamed method calls its former name")]
 pub trait Narrator<N: Node> {
     /// Returns a node's service name, such as `raft-n1`. Jaeger colours spans by service.
     fn service(&self, node: NodeId) -> String;
@@ -429,13 +428,15 @@ pub trait Narrator<N: Node> {
         effects: &[Effect<N>],
         view: &N::View,
     ) -> Option<TraceKey> {
-        self.timer_story(node, timer, effects, view)
+        let _ = (node, timer, effects, view);
+        None
     }
 
     /// Returns the traces of a message that `from` sends. Its span goes into the first, and links to the
     /// others. If the list is empty, the message stays in the trace of the step that sent it.
     fn message_traces(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<TraceKey> {
-        self.message_stories(from, to, message)
+        let _ = (from, to, message);
+        Vec::new()
     }
 
     /// Returns the traces whose root spans should record this event. The span of the step always records it.
@@ -447,7 +448,7 @@ pub trait Narrator<N: Node> {
     /// Names what a message requests, such as `vote`, for its span in a summary trace. `None` omits that
     /// span. A reply is shown as part of its request's span, whatever this returns.
     fn request_span_name(&self, message: &N::Message) -> Option<&'static str> {
-        self.question(message)
+        Some(message.kind())
     }
 
     /// Describes an event. By default, [`verdict`](Narrator::verdict) and [`turn`](Narrator::turn) follow
@@ -558,34 +559,6 @@ pub trait Narrator<N: Node> {
     fn timer_title(&self, timer: N::Timer) -> String {
         format!("{timer:?}")
     }
-
-    // The rest are former names. They hold the defaults, so that an implementation may override either name.
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `timer_trace`")]
-    fn timer_story(
-        &mut self,
-        node: NodeId,
-        timer: N::Timer,
-        effects: &[Effect<N>],
-        view: &N::View,
-    ) -> Option<TraceKey> {
-        let _ = (node, timer, effects, view);
-        None
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `message_traces`")]
-    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<TraceKey> {
-        let _ = (from, to, message);
-        Vec::new()
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `request_span_name`")]
-    fn question(&self, message: &N::Message) -> Option<&'static str> {
-        Some(message.kind())
-    }
 }
 
 /// Returns the reply that an event of this step gives.
@@ -598,7 +571,6 @@ pub(crate) fn verdict_in_step<N: Node>(
     narrator.describe_in_step(step, event).and_then(Verdict::of).or_else(|| narrator.verdict(node, event))
 }
 
-#[allow(deprecated, reason = "callers of a former name reach the boxed narrator too")]
 impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     fn service(&self, node: NodeId) -> String {
         (**self).service(node)
@@ -615,29 +587,14 @@ impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     ) -> Option<TraceKey> {
         (**self).timer_trace(node, timer, effects, view)
     }
-    fn timer_story(
-        &mut self,
-        node: NodeId,
-        timer: N::Timer,
-        effects: &[Effect<N>],
-        view: &N::View,
-    ) -> Option<TraceKey> {
-        (**self).timer_story(node, timer, effects, view)
-    }
     fn message_traces(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<TraceKey> {
         (**self).message_traces(from, to, message)
-    }
-    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<TraceKey> {
-        (**self).message_stories(from, to, message)
     }
     fn milestones(&mut self, node: NodeId, event: &N::Event) -> Vec<Milestone> {
         (**self).milestones(node, event)
     }
     fn request_span_name(&self, message: &N::Message) -> Option<&'static str> {
         (**self).request_span_name(message)
-    }
-    fn question(&self, message: &N::Message) -> Option<&'static str> {
-        (**self).question(message)
     }
     fn describe(&self, event: &N::Event) -> Note {
         (**self).describe(event)

@@ -5,9 +5,6 @@
 //! outgoing one. Spans contain no field of a request, a message or an event, because that may be secret.
 //! [`Rules::exports_fields`] adds them.
 mod node_spans;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `NodeSpans`")]
-pub use self::NodeSpans as NodeTeller;
 pub use node_spans::{NodeSpans, Settings};
 mod open_spans;
 mod elections;

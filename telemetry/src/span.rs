@@ -203,12 +203,6 @@ impl Trace {
         let end = self.spans.iter().map(|span| span.end).max();
         self.spans[0].end = end.unwrap_or_default();
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `is_summary`")]
-    pub fn is_story(&self) -> bool {
-        self.is_summary()
-    }
 }
 
 impl Spans {

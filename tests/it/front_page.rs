@@ -6,9 +6,7 @@ const INTERNAL: &[&str] = &[
     "CAN_BE_CLONED",
     "TICK_AND_FLUSH",
     "__serde",
-    "with_deprecated_names",
     "again",
-    "chronicle",
     "commands",
     "context",
     "hot",
@@ -45,9 +43,8 @@ fn every_member_of_simulated_is_in_its_overview() {
     let source = include_str!("../../lab/core/src/simulated.rs");
     let (overview, rest) = source.split_once("\npub trait Simulated").expect("the trait is in this file");
     let body = rest.split("\n}\n").next().unwrap_or_default();
-    let (current, _) = body.split_once("// The rest are former names.").expect("they come last");
     let members =
-        current.lines().filter_map(|line| line.strip_prefix("    fn ").or(line.strip_prefix("    const ")));
+        body.lines().filter_map(|line| line.strip_prefix("    fn ").or(line.strip_prefix("    const ")));
     let names: Vec<_> = members.filter_map(|rest| rest.split(|c| !is_in_word(c)).next()).collect();
     assert!(names.contains(&"request") && names.contains(&"FAULTS"), "{names:?}");
     let is_listed = |name: &&str| INTERNAL.contains(name) || overview.contains(&format!("(Self::{name})"));

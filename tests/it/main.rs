@@ -7,7 +7,6 @@ mod markdown;
 mod architecture;
 mod tidy;
 mod public_api;
-mod old_callers;
 mod docs;
 mod listed;
 

@@ -7,5 +7,4 @@ mod raft_log_not_compared;
 mod raft_minority_quorum;
 mod raft_old_term_committed;
 mod raft_vote_not_persisted;
-#[allow(deprecated, reason = "version 0.1.0 generated this test")]
 mod three_phase_partition;

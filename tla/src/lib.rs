@@ -36,18 +36,12 @@ mod error;
 pub use error::TlaError;
 
 mod spec_dir;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `SpecDir`")]
-pub use self::SpecDir as Shelf;
 pub use spec_dir::SpecDir;
 
 mod model;
 pub use model::{Expected, Model, When};
 
 mod outcome;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `TraceState`")]
-pub use self::TraceState as Moment;
 pub use outcome::{Outcome, TraceState, Verdict, Violation};
 
 mod edit;

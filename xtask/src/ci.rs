@@ -195,7 +195,7 @@ fn rules() -> Result<()> {
     ensure!(is_clone, Missing("Git, or this folder is no clone; use --skip rules"));
 
     // These modules of `tests/it` ask Git for the files.
-    let modules = "checkout:: docs:: layers:: listed:: old_callers:: public_api:: spec_link:: tidy::";
+    let modules = "checkout:: docs:: layers:: listed:: public_api:: spec_link:: tidy::";
     run_checked(&mut cargo(&format!("test --locked --quiet --test it -- {modules}")))
 }
 

@@ -149,7 +149,6 @@ fn validated<R: Workload>(work: BTreeMap<NodeId, R::Work>) -> BTreeMap<NodeId, R
     work
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl<P: CommitProtocol + ResourceProtocol, R: Workload> Algorithm for CommitOver<P, R> {
     type Node = Server<P, R>;
 
@@ -177,7 +176,6 @@ const PROMISES: &str = "Promises Are Kept";
 const SERIALIZABILITY: &str = "Serializability";
 const WORKLOAD: &str = "Workload Invariant";
 
-#[synod_lab_core::with_deprecated_names]
 impl<P: CommitProtocol + ResourceProtocol, R: Workload> Simulated for CommitOver<P, R> {
     const SERVES_WITHIN: Duration = Commit::<P>::SERVES_WITHIN;
 

@@ -38,7 +38,6 @@ impl<M: Workload> Algorithm for Chain<M> {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl<M: Workload> Simulated for Chain<M> {
     crate::forward! {
         request: machine::request::<Self::Node>,

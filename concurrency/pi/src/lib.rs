@@ -24,14 +24,8 @@ pub type GoesOn<'a> = &'a mut dyn FnMut(usize, usize) -> bool;
 
 /// The maximum number of parallel components in one state. Recursion under `|` passes any such limit.
 pub const MAX_COMPONENTS: usize = 100;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_COMPONENTS`")]
-pub const MOST_COMPONENTS: usize = MAX_COMPONENTS;
 /// The most work for the moves of one state, counted in terms and in moves.
 pub const MAX_MOVES: usize = 200_000;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_MOVES`")]
-pub const MOST_MOVES: usize = MAX_MOVES;
 
 /// Why the work ended without a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -28,35 +28,3 @@ pub use sweeps::{
 };
 #[doc(hidden)]
 pub use true_traces::{TracedRun, traced_runs, traces_match_the_run, votes_in_notes};
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `failure_of`")]
-pub use failure_of as complaint;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `failures_in_parallel`")]
-pub use failures_in_parallel as complaints;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `with_nodes_down`")]
-pub use with_nodes_down as down;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `node_config`")]
-pub use node_config as node;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `run_size`")]
-pub use run_size as size;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `assert_has_spans`")]
-pub use assert_has_spans as has_rows;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `run_sweep`")]
-pub use run_sweep as swept;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `run_sweep_with_coverage`")]
-pub use run_sweep_with_coverage as covered;

@@ -46,14 +46,6 @@ pub fn knobs(set: &[Override]) -> String {
     set.iter().map(|(name, value)| format!(" --set {}", shell_quote(&format!("{name}={value}")))).collect()
 }
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `shell_quote`")]
-pub use shell_quote as word;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `format_duration`")]
-pub use format_duration as span;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -24,9 +24,6 @@ mod synchrony;
 /// Two methods are required: `actions` translates a step into the spec's actions, and `post_state` gives the
 /// node's state after that step.
 ///
-/// Some methods had other names before 0.1.2. An implementation may still override a former name, but generic
-/// callers should use the current names, which reach either override.
-///
 /// The trace spec has the list of actions in its constant `Trace`, and its position in the variable `l`. Each
 /// of its steps takes the record `Trace[l]`. Two optional definitions keep its state small:
 ///
@@ -39,7 +36,6 @@ mod synchrony;
 ///
 /// A rejection prints the variables of the failing conjunct first. Of a large function, it shows the entries
 /// whose keys are in the event.
-#[allow(deprecated, reason = "a renamed method calls its former name")]
 pub trait Conforms: Simulated {
     /// The path of the spec below `tla/` or in the user's project, such as `raft/Raft`. Then
     /// `raft/RaftTrace.tla` with `raft/RaftTrace.follow.cfg` validates a trace, and
@@ -89,12 +85,13 @@ pub trait Conforms: Simulated {
     ///
     /// By default, it can follow only clusters with the default configuration.
     fn unsupported_reason(config: &ConfigOf<Self>, nodes: u32) -> Option<&'static str> {
-        Self::unknown(config, nodes)
+        (*config != Self::config(nodes)).then_some("its nodes do not have the default configuration")
     }
 
     /// Returns why the trace spec cannot follow a run in which a client makes this request; `None` if it can.
     fn unsupported_request_reason(request: &<Self::Node as Node>::Request) -> Option<&'static str> {
-        Self::unknown_request(request)
+        let _ = request;
+        None
     }
 
     /// Returns the constants of the trace spec for this cluster. Arrays stand for sets. The constant `Trace`
@@ -129,7 +126,9 @@ pub trait Conforms: Simulated {
     /// Returns the state of a node after a step: an object whose fields the trace spec compares with its own.
     /// Null if there is nothing to compare, because the spec covers less than the view shows.
     fn post_state(view: &<Self::Node as Node>::View) -> Json {
-        Self::post(view)
+        let _ = view;
+        // A default of `Null` would let every run pass without a comparison.
+        panic!("{} must implement `Conforms::post_state`", Self::NAME)
     }
 
     /// Returns the fields of [`post_state`](Self::post_state) that follow from a node's records. After each
@@ -155,42 +154,9 @@ pub trait Conforms: Simulated {
     /// Puts the actions of a run into the order that the spec expects, if that is not the order in which they
     /// happened.
     fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
-        Self::arranged(actions)
-    }
-
-    // The rest are former names. They hold the defaults, so that an implementation may override either name.
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `unsupported_reason`")]
-    fn unknown(config: &ConfigOf<Self>, nodes: u32) -> Option<&'static str> {
-        (*config != Self::config(nodes)).then_some("its nodes do not have the default configuration")
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `unsupported_request_reason`")]
-    fn unknown_request(request: &<Self::Node as Node>::Request) -> Option<&'static str> {
-        let _ = request;
-        None
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `post_state`")]
-    fn post(view: &<Self::Node as Node>::View) -> Json {
-        let _ = view;
-        // A default of `Null` would let every run pass without a comparison.
-        panic!("{} must implement `Conforms::post_state`", Self::NAME)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `postprocess`")]
-    fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         actions
     }
 }
-
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `NodeStep`")]
-pub use NodeStep as Done;
 
 /// The input and the effects of one step of a node.
 #[derive(Debug)]
@@ -261,11 +227,3 @@ pub fn are_all_nodes(ids: &[NodeId], nodes: u32) -> bool {
 pub fn names(nodes: u32) -> Vec<String> {
     (1..=nodes).map(|node| NodeId(node).to_string()).collect()
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `add_answered_reads`")]
-pub use add_answered_reads as tell_reads;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `are_all_nodes`")]
-pub use are_all_nodes as are_all;

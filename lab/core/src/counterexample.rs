@@ -302,18 +302,6 @@ impl Counterexample {
     }
 }
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `no_violation`")]
-pub use no_violation as nothing;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Schedule`")]
-pub use Schedule as Course;
-
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_ROWS`")]
-pub const MOST_ROWS: usize = MAX_ROWS;
-
 #[cfg(test)]
 mod tests {
     use super::*;

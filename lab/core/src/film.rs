@@ -7,9 +7,6 @@
 use std::{fmt, mem};
 
 use serde_json::Value as Json;
-#[doc(hidden)]
-#[allow(deprecated, reason = "released programs import this")]
-pub use synod_film::MOST_CELLS;
 pub use synod_film::{Cell, InSnapshot, Look, MAX_CELLS, Rank, Role, Row, Status};
 use synod_film::{Film, Interpretation, Interpreter, Moment, shows_role};
 use synod_protocol::{Effect, Node, NodeId, Note, Place, Step, StepKind, verdicts::Verdicts};
@@ -96,7 +93,6 @@ pub(crate) fn interpreter_with_spec<A: Conforms>(header: &Header) -> Option<Box<
     )))
 }
 
-#[crate::with_deprecated_names]
 impl<A: Simulated> Interpreter for TypedInterpreter<A> {
     fn step(&mut self, line: &[u8]) -> Interpretation {
         self.caption = None;
@@ -349,7 +345,3 @@ fn to_html(film: Option<Film>) -> String {
     }
     String::from_utf8(page).unwrap_or_default()
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `StateRenderer`")]
-pub use StateRenderer as Holds;

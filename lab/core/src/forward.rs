@@ -2,8 +2,7 @@
 //!
 //! For example, `forward! { label: text::label, invariants: Checks::default(), }` inside an `impl Simulated`
 //! defines `label` to call `text::label`, and `invariants` to return the boxed value. Each `@` rule below
-//! writes the method of its name. The rule of a renamed method also overrides its former name, so that the
-//! callers of both get the same result.
+//! writes the method of its name.
 
 /// Implements methods of [`Simulated`](crate::Simulated) from a list of `method: expression`.
 ///
@@ -35,9 +34,6 @@ macro_rules! forward {
         fn random_workload(_: u32, draws: &mut $crate::Draws) -> $crate::load::WorkloadParams {
             $call(draws)
         }
-        fn drawn_load(nodes: u32, draws: &mut $crate::Draws) -> $crate::load::WorkloadParams {
-            <Self as $crate::Simulated>::random_workload(nodes, draws)
-        }
     };
     (@parse_request $call:expr) => {
         fn parse_request(
@@ -45,12 +41,6 @@ macro_rules! forward {
             text: &str,
         ) -> Result<<Self::Node as $crate::Node>::Request, String> {
             $call(text)
-        }
-        fn typed(
-            client: $crate::ClientId,
-            text: &str,
-        ) -> Result<<Self::Node as $crate::Node>::Request, String> {
-            <Self as $crate::Simulated>::parse_request(client, text)
         }
     };
     (@renumber $call:expr) => {
@@ -68,13 +58,9 @@ macro_rules! forward {
     };
     (@format_request $call:expr) => {
         fn format_request(request: &<Self::Node as $crate::Node>::Request) -> String { $call(request) }
-        fn ask(request: &<Self::Node as $crate::Node>::Request) -> String { Self::format_request(request) }
     };
     (@format_response $call:expr) => {
         fn format_response(response: &<Self::Node as $crate::Node>::Response) -> String { $call(response) }
-        fn say(response: &<Self::Node as $crate::Node>::Response) -> String {
-            Self::format_response(response)
-        }
     };
 
     // These methods say what a run checks, and what its faults and scenarios wait for.
@@ -89,13 +75,9 @@ macro_rules! forward {
     };
     (@coverage_goals $value:expr) => {
         fn coverage_goals() -> Box<dyn $crate::Sometimes<Self::Node>> { Box::new($value) }
-        fn sometimes() -> Box<dyn $crate::Sometimes<Self::Node>> {
-            <Self as $crate::Simulated>::coverage_goals()
-        }
     };
     (@has_rejoined $call:expr) => {
         fn has_rejoined(node: &Self::Node) -> bool { $call(node) }
-        fn is_whole(node: &Self::Node) -> bool { Self::has_rejoined(node) }
     };
     (@predicates $value:expr) => {
         fn predicates() -> $crate::simulator::Predicates<Self::Node> { $value }
@@ -110,9 +92,6 @@ macro_rules! forward {
         fn state_renderer() -> Option<Box<dyn $crate::film::StateRenderer<Self::Node>>> {
             Some(Box::new($value))
         }
-        fn holds() -> Option<Box<dyn $crate::film::StateRenderer<Self::Node>>> {
-            <Self as $crate::Simulated>::state_renderer()
-        }
     };
     (@summary $value:expr) => {
         fn summary() -> Box<dyn $crate::summary::Summary<Self::Node>> { Box::new($value) }
@@ -120,14 +99,6 @@ macro_rules! forward {
     (@narrator $value:expr) => {
         fn narrator() -> Box<dyn ::synod_telemetry::Narrator<Self::Node>> { Box::new($value) }
     };
-
-    // Released code may still list the former names.
-    (@ask $call:expr) => { $crate::forward!(@format_request $call); };
-    (@say $call:expr) => { $crate::forward!(@format_response $call); };
-    (@drawn_load $call:expr) => { $crate::forward!(@random_workload $call); };
-    (@typed $call:expr) => { $crate::forward!(@parse_request $call); };
-    (@sometimes $value:expr) => { $crate::forward!(@coverage_goals $value); };
-    (@holds $value:expr) => { $crate::forward!(@state_renderer $value); };
 }
 
 /// Implements `Narrator::service` and `Narrator::describe` from an algorithm's name and its descriptions of

@@ -39,9 +39,6 @@ mod confirmed_reads;
 mod differing;
 mod endless;
 pub mod summary;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `summary`")]
-pub mod chronicle;
 mod presentation;
 pub mod spans;
 pub mod lecture;
@@ -95,21 +92,12 @@ pub mod hot;
 mod forward;
 pub mod prelude;
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ReuseResponse`")]
-pub use self::ReuseResponse as Repeat;
 pub use confirmed_reads::ConfirmedReads;
-#[doc(hidden)]
-#[allow(deprecated, reason = "released regression tests call this")]
-pub use counterexample::replay::holds;
 pub use counterexample::{Counterexample, replay::check_replay};
 pub use differing::differing;
 pub use explore::check::Check;
 pub use promise::{LargeValues, Promise};
 pub use registry::{Entry, Listing, Spec};
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RunDefaults`")]
-pub use simulated::RunDefaults as Usual;
 pub use simulated::{
     Byzantine, Compose, Invariants, Parts, RunDefaults, Simulated, in_words, invariant, scenario, simulate,
     simulation, simulation_of,
@@ -119,8 +107,6 @@ pub use strategy::sample;
 pub use subject::Subject;
 pub use synod_linearizability::{self as linearizability, DataType, Op, Operation, Output, transactions};
 pub use synod_protocol::{self as protocol, *};
-#[doc(hidden)]
-pub use synod_protocol_derive::with_deprecated_names;
 pub use synod_simulator::{
     self as simulator, ClientCall, Disagreement, Draws, Fault, Group, LivenessPromise, ReuseResponse,
     Sometimes, Tally, Tolerance,

@@ -119,7 +119,3 @@ impl<N: Node> simulator::Workload<N> for Load<N> {
         }
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `WorkloadParams`")]
-pub use WorkloadParams as Words;

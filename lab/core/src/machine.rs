@@ -182,9 +182,3 @@ pub fn format_request<N: Replica>(request: &N::Request) -> String {
 pub fn format_response<N: Replica>(response: &N::Response) -> String {
     N::output_in(response).map_or_else(|| readable(response), |output| readable(output))
 }
-
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
-pub fn typed<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
-    parse_request::<N>(text)
-}

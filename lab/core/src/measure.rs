@@ -175,7 +175,3 @@ impl RowBuilder {
         Row { value: value.to_owned(), readings, violated, undecided }
     }
 }
-
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_SEEDS`")]
-pub const MOST_SEEDS: u64 = MAX_SEEDS;

@@ -128,19 +128,3 @@ pub fn listed(node_config: &Json) -> String {
     let fields = node_config.as_object().into_iter().flatten();
     fields.map(|(name, value)| format!("{PREFIX}{name} = {}\n", format_value(value))).collect()
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `is_node_setting`")]
-pub use is_node_setting as is_of_nodes;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `with_corrected_names`")]
-pub use with_corrected_names as named;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `defaults_with_overrides`")]
-pub use defaults_with_overrides as turned;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `with_overrides`")]
-pub use with_overrides as turned_from;

@@ -213,7 +213,3 @@ impl<N: Node> Observer<N> for Recorder<'_, N> {
         }
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RecordOptions`")]
-pub use RecordOptions as Wanted;

@@ -186,18 +186,6 @@ impl Entry {
     pub const fn name(&self) -> &'static str {
         self.subject.name
     }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `with_model_checking`")]
-    pub const fn explored<A: Explored>(self) -> Entry {
-        self.with_model_checking::<A>()
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `with_trace_validation`")]
-    pub const fn held_to_spec<A: Conforms>(self) -> Entry {
-        self.with_trace_validation::<A>()
-    }
 }
 
 /// Builds the functions that list the algorithm's scopes, check one, and serve its states in stateright's web

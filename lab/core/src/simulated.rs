@@ -37,8 +37,6 @@ mod label;
 mod text;
 pub use text::in_words;
 pub(crate) use text::{debugger_request_text, to_json};
-mod former_names;
-use former_names::former_names;
 
 mod defaults;
 pub use defaults::RunDefaults;
@@ -61,9 +59,6 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// The front page of the crate `synod` has an example. Every other member has a default. Override one to
 /// inject other faults, to check more, or to get clearer reports.
 ///
-/// Some members had other names before 0.1.2. An implementation may still override a former name, but generic
-/// callers should use the current names, which reach either override.
-///
 /// | group | members |
 /// |---|---|
 /// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`reuse_response`](Self::reuse_response), [`load`](Self::load), [`random_workload`](Self::random_workload), [`ends_session`](Self::ends_session) |
@@ -75,7 +70,6 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// | Coverage goals and scenarios | [`coverage_goals`](Self::coverage_goals), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`run_defaults`](Self::run_defaults), [`HAS_LEADER`](Self::HAS_LEADER), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter), [`count`](Self::count) |
 /// | Text in diagrams and reports | [`describe`](Self::describe), [`label`](Self::label), [`caption`](Self::caption), [`format_request`](Self::format_request), [`format_response`](Self::format_response), [`summary`](Self::summary) |
 /// | HTML timelines, the debugger and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`state_renderer`](Self::state_renderer), [`renamed`](Self::renamed), [`parse_request`](Self::parse_request), [`renumber`](Self::renumber), [`narrator`](Self::narrator) |
-#[allow(deprecated, reason = "a renamed method calls its former name")]
 pub trait Simulated: Algorithm {
     // ---- Start here ----
     // Most algorithms need only these four members, and only `request` is required.
@@ -136,7 +130,7 @@ pub trait Simulated: Algorithm {
     /// # }
     /// ```
     fn reuse_response() -> Option<ReuseResponse<Self::Node>> {
-        Self::repeats()
+        None
     }
 
     /// Builds the workload from parameters such as `load.keys = 3`.
@@ -155,7 +149,8 @@ pub trait Simulated: Algorithm {
     /// the cluster. Shrinking then keeps that size. With `liveness.promise = under-load`, the cluster must
     /// keep up with the load of this seed, unless the user changes its settings.
     fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
-        Self::drawn_load(nodes, draws)
+        let _ = (nodes, draws);
+        WorkloadParams::new()
     }
 
     /// Says whether a response ends its client's session. The simulator then replaces that client.
@@ -209,7 +204,8 @@ pub trait Simulated: Algorithm {
     /// Describes a node's unfinished work, as text that follows its name: `has given the lock to n3`. After
     /// the faults and the requests end, every node must finish all such work.
     fn pending_work(node: &Self::Node) -> Option<String> {
-        Self::unsettled(node)
+        let _ = node;
+        None
     }
 
     /// Checks convergence. The function sees all nodes, and describes a difference, such as "n2 lacks an
@@ -264,12 +260,14 @@ pub trait Simulated: Algorithm {
     /// Says whether this node must always recover, because no other node can replace it. No fault damages its
     /// disk, and it is healed before the liveness check.
     fn must_restart(node: NodeId) -> bool {
-        Self::comes_back(node)
+        let _ = node;
+        false
     }
 
     /// Says whether fault injection should prefer this node, usually because it leads.
     fn is_fault_target(node: &Self::Node) -> bool {
-        Self::is_favourite(node)
+        let _ = node;
+        false
     }
 
     /// Says whether a node with a new disk has recovered all its data. No disk is wiped while another node is
@@ -277,7 +275,8 @@ pub trait Simulated: Algorithm {
     /// durable. With [`max_down`](Self::max_down), this is also asked after an ordinary restart, and may then
     /// be `false` again.
     fn has_rejoined(node: &Self::Node) -> bool {
-        Self::is_whole(node)
+        let _ = node;
+        true
     }
 
     // ---- Byzantine faults ----
@@ -292,7 +291,7 @@ pub trait Simulated: Algorithm {
     /// Signs again the parts of a mutated message that bear the Byzantine node's name. By default, the old
     /// signatures stay, and receivers never get past their check.
     fn re_sign(message: &mut MessageOf<Self>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
-        Self::signed_again(message, liar, sign)
+        let _ = (message, liar, sign);
     }
 
     /// Builds a message from the signed parts that a Byzantine node has seen. Small mutations hardly ever
@@ -305,7 +304,8 @@ pub trait Simulated: Algorithm {
 
     /// Draws a random configuration for one seed, such as a batch size, because the defaults hide some bugs.
     fn random_config(nodes: u32, draws: &mut Draws) -> ConfigOf<Self> {
-        Self::drawn_config(nodes, draws)
+        let _ = draws;
+        Self::config(nodes)
     }
 
     /// Returns the configuration of real nodes, if the default suits only short runs.
@@ -332,7 +332,8 @@ pub trait Simulated: Algorithm {
     /// Adapts the configuration to a clock drift of at most `off_by_ppm`; `None` means that there is no
     /// bound. Only algorithms that trust clocks need this.
     fn with_clock_drift(config: ConfigOf<Self>, off_by_ppm: Option<u32>) -> ConfigOf<Self> {
-        Self::on_clocks(config, off_by_ppm)
+        let _ = off_by_ppm;
+        config
     }
 
     // ---- Coverage goals and scenarios ----
@@ -341,7 +342,7 @@ pub trait Simulated: Algorithm {
     /// Returns the coverage goals: situations that some seed should reach. A sweep reports the others as
     /// untested.
     fn coverage_goals() -> Box<dyn Sometimes<Self::Node>> {
-        Self::sometimes()
+        Box::new(())
     }
 
     /// Returns the conditions that a scenario (a fault-injection script) can wait for.
@@ -354,7 +355,7 @@ pub trait Simulated: Algorithm {
 
     /// Returns the size, the length and the scenario of `synod run NAME`.
     fn run_defaults() -> RunDefaults {
-        Self::usual()
+        RunDefaults::default()
     }
 
     /// Whether [`is_fault_target`](Self::is_fault_target) selects the cluster's one leader. Only then is a
@@ -420,19 +421,19 @@ pub trait Simulated: Algorithm {
 
     /// Formats a request for diagrams. The default shows its name and fields.
     fn format_request(request: &RequestOf<Self>) -> String {
-        Self::ask(request)
+        readable(request)
     }
 
     /// Formats a response for diagrams. The default shows its name and fields.
     fn format_response(response: &ResponseOf<Self>) -> String {
-        Self::say(response)
+        readable(response)
     }
 
     /// Builds the summary that `synod run` prints beside the faults. By default, it lists the events that
     /// [`describe`](Simulated::describe) marks as important. Override this for totals, and for lines that
     /// depend on earlier events.
     fn summary() -> Box<dyn Summary<Self::Node>> {
-        Self::chronicle()
+        Box::new(crate::summary::DefaultSummary::by(Self::describe))
     }
 
     // ---- HTML timelines, the debugger and spans ----
@@ -462,7 +463,7 @@ pub trait Simulated: Algorithm {
     /// # }
     /// ```
     fn state_renderer() -> Option<Box<dyn StateRenderer<Self::Node>>> {
-        Self::holds()
+        None
     }
 
     /// Relabels events of a step whose own names say too little in the timeline. Each pair has the old name
@@ -478,7 +479,12 @@ pub trait Simulated: Algorithm {
     /// The text is not a request. The error must contain only example requests, because the debugger also
     /// shows it as a placeholder.
     fn parse_request(client: ClientId, text: &str) -> Result<RequestOf<Self>, String> {
-        Self::typed(client, text)
+        let _ = client;
+        let mut draws = Draws::new(0, synod_simulator::Site::Workload, 0, 0);
+        let mut example = Self::request(ClientId(1), 1, &mut draws);
+        let mut small = 1..;
+        Self::renumber(&mut example, &mut |value| small.next().unwrap_or(value));
+        text::parse_json_request(text, &example)
     }
 
     /// Replaces each value that a request writes by `number(value)`. A workload's values are often long, so
@@ -506,9 +512,4 @@ pub trait Simulated: Algorithm {
     /// library.
     #[doc(hidden)]
     const CAN_BE_CLONED: bool = true;
-
-    // ---- Former names ----
-    // The rest are former names. They hold the defaults, so that an implementation may override either name.
-
-    former_names!();
 }

@@ -82,10 +82,4 @@ impl Attempts {
     pub fn forget(&mut self, node: NodeId) {
         self.current.remove(&node);
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `first_milestones`")]
-    pub fn began(&mut self, node: NodeId) -> Vec<Milestone> {
-        self.first_milestones(node)
-    }
 }

@@ -193,7 +193,3 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
     }
     actions
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `AutoSteps`")]
-pub use AutoSteps as GoOn;

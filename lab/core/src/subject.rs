@@ -206,7 +206,3 @@ pub(crate) fn deviations<A: Simulated>(config: &Config, node_config: &Json) -> O
     .ok()?;
     Some(with_deviations)
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `node_config_from_json`")]
-pub use node_config_from_json as typed;

@@ -326,26 +326,7 @@ pub(crate) fn without_down_nodes(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> b
 }
 
 #[doc(hidden)]
-#[deprecated(note = "renamed to `SummaryCollector`")]
-pub use SummaryCollector as Storyteller;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RunSummary`")]
-pub use RunSummary as Story;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `FaultsOnly`")]
-pub use FaultsOnly as Untold;
-
-#[doc(hidden)]
 pub use Summary as Chronicle;
-
-/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives
-/// the warning.
-#[doc(hidden)]
-#[deprecated(note = "the trait was renamed to `Summary`")]
-#[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
-pub const Chronicle: () = ();
 
 #[cfg(test)]
 mod tests {

@@ -125,7 +125,3 @@ fn print_uncaptured(line: &str) {
 const fn subject<A: Simulated>() -> &'static Subject {
     &const { Subject::of::<A>() }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `SearchLimits`")]
-pub use SearchLimits as Effort;

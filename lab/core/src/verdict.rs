@@ -390,11 +390,3 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         if self.has_liveness_phase { Self::run_liveness_phase(cluster).0 } else { None }
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `describe_liveness`")]
-pub use describe_liveness as after_the_heal;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RunResult`")]
-pub use RunResult as Ended;

@@ -46,7 +46,6 @@ fn settings(nodes: u32, seed: u64, mut pick: impl FnMut(&[u64]) -> u64) -> Setti
     Settings::new(all.map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for AnyLibrary {
     type Node = Hosted;
     const NAME: &'static str = "library";
@@ -78,7 +77,6 @@ impl Algorithm for AnyLibrary {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for AnyLibrary {
     const FAULTS: &'static [Fault] = &Fault::WITH_DISCONNECT;
     /// A library counts ticks and processes its inputs in batches, so untimed runs must fire these two timers

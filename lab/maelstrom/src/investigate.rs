@@ -271,15 +271,4 @@ impl Test {
         }
         Ok(())
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `repeat_and_shrink`")]
-    pub fn follow_up(
-        &self,
-        report: &mut Report,
-        virtual_time_driver: Option<Start<'_>>,
-        progress: &dyn Fn(&str),
-    ) -> io::Result<()> {
-        self.repeat_and_shrink(report, virtual_time_driver, progress)
-    }
 }

@@ -80,12 +80,6 @@ impl Findings {
             format!("Maelstrom would refuse {what} in this reply")
         });
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `warn`")]
-    pub fn doubt(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
-        self.warn(kind, calls, text);
-    }
 }
 
 impl Test {

@@ -15,9 +15,6 @@ pub mod stepped;
 pub mod traced;
 
 pub use program::{Launch, MAX_BYTES, MAX_LINES, Output, Program, Stopped};
-#[doc(hidden)]
-#[allow(deprecated, reason = "released programs import this")]
-pub use program::{MOST_BYTES, MOST_LINES};
 
 /// Begins the reason why a program stopped, if it exited by itself. The grader of the open labs looks for it
 /// in the judge's feedback.

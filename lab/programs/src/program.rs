@@ -6,14 +6,8 @@ use std::{ffi::OsString, fmt, io, path::PathBuf, time::Duration};
 
 /// A program that prints more lines than this in one step floods its output.
 pub const MAX_LINES: usize = 100_000;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_LINES`")]
-pub const MOST_LINES: usize = MAX_LINES;
 /// A program that prints more bytes than this in one step floods its output.
 pub const MAX_BYTES: usize = 64 << 20;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_BYTES`")]
-pub const MOST_BYTES: usize = MAX_BYTES;
 
 /// How to start one life of a program.
 #[derive(Clone, Debug)]

@@ -42,7 +42,6 @@ impl<M: Workload> Algorithm for MultiPaxos<M> {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl<M: Workload> Simulated for MultiPaxos<M> {
     crate::forward! {
         request: machine::request::<Self::Node>,

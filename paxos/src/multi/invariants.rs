@@ -205,8 +205,3 @@ pub fn promises_kept<S: StateMachine>(node: &MultiPaxos<S>) -> Checked {
         None => Ok(()),
     }
 }
-
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ClientRequests`")]
-pub type Asked = ClientRequests;

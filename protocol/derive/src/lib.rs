@@ -7,15 +7,6 @@ use proc_macro2::TokenStream as Code;
 use quote::quote;
 use syn::{Attribute, Data, DeriveInput, Error, Fields, LitStr, Member, Result, Type, meta::ParseNestedMeta};
 
-mod former_names;
-
-/// Keeps the callers of a trait's deprecated names working for this `impl` of the current names.
-#[doc(hidden)]
-#[proc_macro_attribute]
-pub fn with_deprecated_names(_: TokenStream, block: TokenStream) -> TokenStream {
-    former_names::add_to(block.into()).into()
-}
-
 #[proc_macro_attribute]
 pub fn data(more: TokenStream, item: TokenStream) -> TokenStream {
     let more = Code::from(more);

@@ -94,37 +94,16 @@ pub trait Words {
 
     /// Formats a request. The default uses `Debug`.
     fn format_request(request: &<Self::Node as Node>::Request) -> String {
-        #[allow(deprecated, reason = "an implementation may override the old name")]
-        Self::ask(request)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `format_request`")]
-    fn ask(request: &<Self::Node as Node>::Request) -> String {
         format!("{request:?}")
     }
 
     /// Formats a response. The default uses `Debug`.
     fn format_response(response: &<Self::Node as Node>::Response) -> String {
-        #[allow(deprecated, reason = "an implementation may override the old name")]
-        Self::say(response)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `format_response`")]
-    fn say(response: &<Self::Node as Node>::Response) -> String {
         format!("{response:?}")
     }
 
     /// Formats a message. The default uses `Debug`.
     fn format_message(message: &<Self::Node as Node>::Message) -> String {
-        #[allow(deprecated, reason = "an implementation may override the old name")]
-        Self::tell(message)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `format_message`")]
-    fn tell(message: &<Self::Node as Node>::Message) -> String {
         format!("{message:?}")
     }
 

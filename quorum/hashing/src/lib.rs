@@ -24,9 +24,6 @@ use core::hash::{Hash, Hasher};
 use synod_protocol::Digest;
 
 mod servers;
-#[doc(hidden)]
-#[allow(deprecated, reason = "released programs import this")]
-pub use servers::MOST_PLACES;
 pub use servers::{HashingError, MAX_PLACES, Servers};
 
 mod ring;

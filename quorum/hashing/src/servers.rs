@@ -5,9 +5,6 @@ use core::fmt;
 /// A ring has at most this many points, and a table this many slots. A mistyped weight must not take all
 /// memory.
 pub const MAX_PLACES: u64 = 1 << 24;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_PLACES`")]
-pub const MOST_PLACES: u64 = MAX_PLACES;
 
 /// At least one server, each with a weight above zero. A server of weight 2 gets twice the keys of one of
 /// weight 1.

@@ -13,7 +13,6 @@ use crate::{
     raft::{Action, Config, Entry, Persistent, Rpc, View},
 };
 
-#[synod::with_deprecated_names]
 impl Conforms for BasicRaft {
     const SPEC: &'static str = "raft/Raft";
 

@@ -26,7 +26,6 @@ use crate::{
 #[derive(Debug)]
 pub struct BasicRaft;
 
-#[synod::with_deprecated_names]
 impl Algorithm for BasicRaft {
     type Node = KvServer;
     const NAME: &'static str = "basic-raft";
@@ -62,7 +61,6 @@ impl Algorithm for BasicRaft {
     }
 }
 
-#[synod::with_deprecated_names]
 impl Simulated for BasicRaft {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
         key_value::command(client, nth, draws)

@@ -44,7 +44,6 @@ impl<M: Workload> Algorithm for Raft<M> {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl<M: Workload> Simulated for Raft<M> {
     crate::forward! {
         request: machine::request::<Self::Node>,

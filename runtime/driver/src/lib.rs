@@ -39,10 +39,3 @@ mod recorder;
 pub use recorder::{Recorder, RecordingHeader, record_fault, record_fault_event};
 mod merge;
 pub use merge::{MergeError, Merged, merge};
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RecordingHeader`")]
-pub use self::RecordingHeader as Life;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `SalvagedData`")]
-pub use self::SalvagedData as Salvaged;

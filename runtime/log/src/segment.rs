@@ -166,10 +166,3 @@ pub fn marked_records(file: &dyn File) -> Result<u64, Damage> {
         None => Err(Damage { offset: 0, what: "both marks of what was promised are damaged".into() }),
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `HEADER_BYTES`")]
-pub use self::HEADER_BYTES as FRAMES;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `marked_records`")]
-pub use self::marked_records as promised;

@@ -26,8 +26,6 @@ mod toy;
 mod correct;
 mod derives;
 mod kept;
-mod old_members;
-mod old_names;
 mod paths;
 mod repeated;
 mod with_stateright;

@@ -115,12 +115,6 @@ pub fn check_claim(claim: impl FnOnce() -> Result<(), String>) -> Verdict {
     result.map_err(|why| Story::from(why).with_printed(&printed))
 }
 
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `check_claim`")]
-pub fn holds(claim: impl FnOnce() -> Result<(), String>) -> Verdict {
-    check_claim(claim)
-}
-
 /// The message of the first panic since [`caught`] began, on any thread.
 static PANIC: Mutex<Option<String>> = Mutex::new(None);
 

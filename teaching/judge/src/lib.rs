@@ -15,8 +15,6 @@
 //! No verdict depends on the wall clock or on the number of cores. [`main`] is the program that `cargo test`
 //! runs in a student's project.
 mod feedback;
-#[allow(deprecated, reason = "released judges call this name")]
-pub use feedback::holds;
 pub use feedback::{CLAIM, Story, Verdict, check_claim};
 
 mod trial;
@@ -45,6 +43,6 @@ pub mod library {
 
     /// The public items of the module of this name, which `synod-lab` itself keeps private.
     pub mod simulated {
-        pub use synod_lab::{Invariants, RunDefaults, Simulated, Usual, in_words, scenario, simulate};
+        pub use synod_lab::{Invariants, RunDefaults, Simulated, in_words, scenario, simulate};
     }
 }

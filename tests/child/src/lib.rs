@@ -288,7 +288,3 @@ fn forward(pipe: Option<impl Read + Send + 'static>, kind: fn(Vec<u8>) -> Line, 
         }
     });
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `lines_labelled`")]
-pub use lines_labelled as labelled;

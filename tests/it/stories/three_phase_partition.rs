@@ -1,7 +1,6 @@
 //! AC1 Agreement violated: of c2.1, n2 decides abort, and n3 decided commit
 //!
-//! Three-phase commit is not made for partitions, so it still does. Version 0.1.0 wrote this test, and such
-//! tests compile for ever.
+//! Three-phase commit is not made for partitions, so it still does. Version 0.1.0 wrote this replay file.
 //!
 //! Found by `synod sweep 3pc --seeds 2..3 --faults partition,loss`.
 //!
@@ -26,5 +25,5 @@ fn in_3pc_ac1_agreement_seed_2() {
 {"fire":{"node":2,"timer":{"Conclude":{"client":2,"number":18,"run":0}}}}
 {"end":{"actions":6,"digest":"57c3d7c3376ba9f1","header":"282db45627501bd9"}}
 "#;
-    synod_cli::replay::holds::<synod_cli::atomic_commit::Commit<synod_atomic_commit::three_phase::ThreePhase>>(STORY).expect("the story ends well");
+    synod_lab::check_replay::<synod_lab::atomic_commit::Commit<synod_atomic_commit::three_phase::ThreePhase>>(STORY).expect("the story ends well");
 }

@@ -80,9 +80,6 @@ pub struct Plan {
 impl Plan {
     /// The length of the longest plan that [`Plan::validate`] accepts.
     pub const MAX_STEPS: usize = 32;
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `MAX_STEPS`")]
-    pub const MOST_STEPS: usize = Self::MAX_STEPS;
 
     /// Makes a plan whose pivot is its last step.
     pub fn new(steps: impl IntoIterator<Item = Step>) -> Plan {

@@ -15,9 +15,6 @@ pub type ShardId = u32;
 
 /// A set of shards fits into one word.
 pub const MAX_SHARDS: u32 = 64;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `MAX_SHARDS`")]
-pub const MOST_SHARDS: u32 = MAX_SHARDS;
 
 /// A group of servers. The groups that hold shards are numbered from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

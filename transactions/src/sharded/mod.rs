@@ -26,9 +26,6 @@ mod machine;
 mod message;
 mod event;
 
-#[doc(hidden)]
-#[allow(deprecated, reason = "released programs import this")]
-pub use configuration::MOST_SHARDS;
 pub use configuration::{Change, Configuration, Configurations, Denial, GroupId, MAX_SHARDS, Move, ShardId};
 pub use controller::{Controller, Orders};
 pub use event::ShardEvent;

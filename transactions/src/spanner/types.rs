@@ -104,9 +104,6 @@ pub enum Request {
 impl Request {
     /// The maximum number of reads and appends of one request.
     pub const MAX_OPERATIONS: usize = 256;
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `MAX_OPERATIONS`")]
-    pub const MOST_OPERATIONS: usize = Self::MAX_OPERATIONS;
 
     /// Returns the keys to read, in the order of the lists in the response.
     pub fn reads(&self) -> &[Key] {

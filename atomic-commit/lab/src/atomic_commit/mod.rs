@@ -69,7 +69,6 @@ impl<P: CommitProtocol> Algorithm for Commit<P> {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl<P: CommitProtocol> Simulated for Commit<P> {
     crate::forward! {
         request: clients::request,
@@ -172,10 +171,3 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
 /// The name of [`CommitProtocol`] in version 0.1.0.
 #[doc(hidden)]
 pub use protocols::CommitProtocol as Style;
-
-/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives
-/// the warning.
-#[doc(hidden)]
-#[deprecated(note = "the trait was renamed to `CommitProtocol`")]
-#[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
-pub const Style: () = ();

@@ -15,7 +15,6 @@ use super::Commit;
 use crate::RunDefaults;
 
 /// The protocol-specific part of the test setup. The part that all three protocols share is in `mod.rs`.
-#[allow(deprecated, reason = "a renamed method calls its former name")]
 pub trait CommitProtocol: Protocol<Message: fmt::Display> {
     /// The faults that the protocol tolerates.
     const FAULTS: &'static [Fault] = &Fault::DEFAULT;
@@ -28,7 +27,7 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
 
     /// Returns the defaults of `synod run`.
     fn run_defaults() -> RunDefaults {
-        Self::usual()
+        RunDefaults::default()
     }
 
     /// The scenario of `synod run --lecture`.
@@ -58,7 +57,8 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
     /// Returns the span name of a request message. A response has none, even if it goes to a node other than
     /// the requester.
     fn request_span_name(message: &Self::Message) -> Option<&'static str> {
-        Self::question(message)
+        let questions = ["Prepare", "PreCommit", "Commit", "Abort", "Inquire", "AskState"];
+        Some(message.kind()).filter(|kind| questions.contains(kind))
     }
 
     /// Returns the result that a response message carries, if no event of its sender shows it.
@@ -68,27 +68,7 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
 
     /// Adjusts a seed's random configuration to the protocol's limits.
     fn random_config(config: Config, draws: &mut Draws) -> Config {
-        Self::drawn_config(config, draws)
-    }
-
-    // The rest are former names. They hold the defaults, so that an implementation may override either name.
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `run_defaults`")]
-    fn usual() -> RunDefaults {
-        RunDefaults::default()
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `request_span_name`")]
-    fn question(message: &Self::Message) -> Option<&'static str> {
-        let questions = ["Prepare", "PreCommit", "Commit", "Abort", "Inquire", "AskState"];
-        Some(message.kind()).filter(|kind| questions.contains(kind))
-    }
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `random_config`")]
-    fn drawn_config(config: Config, _draws: &mut Draws) -> Config {
+        let _ = draws;
         config
     }
 }
@@ -115,7 +95,6 @@ impl CommitProtocol for TwoPhase {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl CommitProtocol for ThreePhase {
     /// Three-phase commit assumes a synchronous network: nodes may crash and come back, and a message between
     /// two nodes that are up arrives in time. Under faults that delay or lose messages its properties are
@@ -170,7 +149,6 @@ impl CommitProtocol for ThreePhase {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl CommitProtocol for PaxosCommit {
     const SOMETIMES: &'static [&'static str] = &[
         "call_was_seen_again",

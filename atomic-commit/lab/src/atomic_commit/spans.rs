@@ -16,7 +16,6 @@ fn trace_key(txn: TxnId) -> TraceKey {
     TraceKey::call(txn.client, txn.number)
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("{}-{node}", N::NAME)

@@ -12,7 +12,6 @@ use crate::conform::{
     names,
 };
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Broadcast {
     const SPEC: &'static str = "broadcast/Broadcast";
 

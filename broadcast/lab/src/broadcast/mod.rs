@@ -64,7 +64,6 @@ impl Algorithm for Broadcast {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Broadcast {
     crate::forward! {
         coverage_goals: coverage::BroadcastCoverage::default(),

@@ -15,7 +15,6 @@ pub struct BroadcastNarrator {
     calls: BTreeMap<Dot, TraceKey>,
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<BroadcastNode> for BroadcastNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("broadcast-{node}")

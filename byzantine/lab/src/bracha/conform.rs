@@ -6,7 +6,6 @@ use synod_protocol::{Answer, Effect, Input};
 use super::{Bracha, BrachaNode};
 use crate::conform::{Conforms, Context, Judge, NodeStep, audit::short_json};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Bracha {
     const SPEC: &'static str = "bracha/Bracha";
     const LIARS: Option<&'static str> = Some("Liar");

@@ -27,7 +27,6 @@ pub struct Bracha;
 /// A node that broadcasts numbers.
 pub type BrachaNode = synod_byzantine::bracha::Bracha<u64>;
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Bracha {
     type Node = BrachaNode;
 
@@ -53,7 +52,6 @@ impl Algorithm for Bracha {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Bracha {
     crate::forward! {
         invariants: Watch::<u64>::default(),

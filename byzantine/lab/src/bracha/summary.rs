@@ -71,7 +71,6 @@ pub(super) struct Calls(BTreeMap<Name, TraceKey>);
 /// A real node runs for long, so only this many calls are remembered.
 const MAX_CALLS: usize = 1 << 16;
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<BrachaNode> for Calls {
     crate::narrates!(super::Bracha);
 

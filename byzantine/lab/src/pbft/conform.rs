@@ -11,7 +11,6 @@ use synod_protocol::{Effect, Shared};
 use super::{Pbft, PbftNode};
 use crate::conform::{Conforms, NodeStep, names};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Pbft {
     const SPEC: &'static str = "pbft/Pbft";
     const LIARS: Option<&'static str> = Some("Byzantine");

@@ -35,7 +35,6 @@ pub struct Pbft;
 /// A replica of the key–value store, or the gateway.
 pub type PbftNode = pbft::Pbft<Store>;
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Pbft {
     type Node = PbftNode;
 
@@ -64,7 +63,6 @@ impl Algorithm for Pbft {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Pbft {
     crate::forward! {
         request: key_value::command,

@@ -135,7 +135,6 @@ impl PbftNarrator {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<PbftNode> for PbftNarrator {
     crate::narrates!(super::Pbft);
 

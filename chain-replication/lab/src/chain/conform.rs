@@ -11,7 +11,6 @@ use crate::conform::{Conforms, Judge, NodeStep, are_all_nodes, names, read_id, w
 
 mod judge;
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Chain {
     const SPEC: &'static str = "chain-replication/ChainReplication";
 
@@ -65,7 +64,6 @@ impl Conforms for Chain {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Craq {
     const SPEC: &'static str = "chain-replication/Craq";
 

@@ -127,7 +127,6 @@ impl<R: Answered> Algorithm for ChainReplication<R> {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl<R: Answered> Simulated for ChainReplication<R> {
     crate::forward! {
         request: key_value::command,
@@ -267,8 +266,3 @@ impl<R: Answered> Replicates for ChainReplication<R> {
 pub fn report(node: &ChainNode, config: &Config, masters: &[NodeId]) -> Report {
     node.status_report(config, masters).store_bytes(node.state_machine().bytes())
 }
-
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ChainNode`")]
-pub type Server = ChainNode;

@@ -51,7 +51,6 @@ impl ChainNarrator {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<ChainNode> for ChainNarrator {
     crate::narrates!(super::Chain);
 

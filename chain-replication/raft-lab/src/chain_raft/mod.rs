@@ -73,7 +73,6 @@ fn as_a_chain(nodes: u32) -> u32 {
     nodes - masters(nodes) + 1
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for ChainRaft {
     type Node = ChainRaftNode;
 
@@ -99,7 +98,6 @@ impl Algorithm for ChainRaft {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for ChainRaft {
     crate::forward! {
         request: Chain::request,
@@ -277,8 +275,3 @@ fn report(node: &ChainRaftNode, config: &Config) -> Report {
 fn has_rejoined(node: &ChainRaftNode) -> bool {
     node.chain().is_none_or(chain::Chain::is_whole)
 }
-
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ChainRaftNode`")]
-pub type Server = ChainRaftNode;

@@ -26,7 +26,6 @@ impl InChain for ChainRaftNode {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<ChainRaftNode> for ChainRaftNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("chain-raft-{node}")

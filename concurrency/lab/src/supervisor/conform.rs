@@ -5,7 +5,6 @@ use synod_concurrency::{Config, Phase, Process, ProcessEvent as Event, View};
 use super::Supervisor;
 use crate::conform::{Conforms, NodeStep};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Supervisor {
     const SPEC: &'static str = "concurrency/Supervisor";
 

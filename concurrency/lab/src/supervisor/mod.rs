@@ -32,7 +32,6 @@ mod conform;
 #[derive(Debug)]
 pub struct Supervisor;
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Supervisor {
     type Node = Process;
 
@@ -62,7 +61,6 @@ impl Algorithm for Supervisor {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Supervisor {
     crate::forward! {
         load: workload::load,

@@ -58,7 +58,6 @@ impl Restarts {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<Process> for Restarts {
     crate::narrates!(super::Supervisor);
 

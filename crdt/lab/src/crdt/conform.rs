@@ -20,7 +20,6 @@ use crate::conform::{
     names,
 };
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Crdt {
     const SPEC: &'static str = "crdt/DeltaSet";
 

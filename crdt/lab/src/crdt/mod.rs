@@ -69,7 +69,6 @@ impl Algorithm for Crdt {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Crdt {
     crate::forward! {
         load: clients::load,

@@ -14,7 +14,6 @@ pub(super) struct CrdtNarrator {
     updates: Updates,
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<CrdtNode> for CrdtNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("crdt-{node}")

@@ -14,7 +14,6 @@ use synod_protocol::{Answer, Effect, Event, Input, NodeId};
 use super::{Chord, ChordNode};
 use crate::conform::{Conforms, NodeStep, names};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Chord {
     const SPEC: &'static str = "dht/Chord";
 

@@ -38,7 +38,6 @@ pub type ChordNode = synod_dht::Chord;
 
 const MS: fn(u64) -> Duration = Duration::from_millis;
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Chord {
     type Node = ChordNode;
 
@@ -61,7 +60,6 @@ impl Algorithm for Chord {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Chord {
     crate::forward! {
         random_workload: clients::random_workload,

@@ -44,7 +44,6 @@ pub(super) fn hops(step: &Step<'_, ChordNode>) -> Option<u32> {
 #[derive(Debug)]
 pub(super) struct ChordNarrator;
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<ChordNode> for ChordNarrator {
     crate::narrates!(super::Chord);
 

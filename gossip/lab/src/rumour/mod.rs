@@ -65,7 +65,6 @@ impl Algorithm for Rumour {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Rumour {
     crate::forward! {
         properties: invariants::ALL,

@@ -24,7 +24,6 @@ impl RumourNarrator {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<RumourNode> for RumourNarrator {
     crate::narrates!(super::Rumour);
 

@@ -6,7 +6,6 @@ use synod_protocol::{Answer, Effect, Input, NodeId};
 use super::{Swim, SwimNode};
 use crate::conform::{Conforms, Context, Judge, NodeStep, audit::format_call, names};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Swim {
     const SPEC: &'static str = "gossip/Swim";
 

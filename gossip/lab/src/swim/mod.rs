@@ -80,7 +80,6 @@ fn request(leaves: u64, draws: &mut Draws) -> Request {
 
 const DEFAULT_LEAVE_PERCENT: u64 = 3;
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Swim {
     crate::forward! {
         invariants: (Watch::default(), detection::Detection::default()),

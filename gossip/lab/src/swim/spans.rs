@@ -24,7 +24,6 @@ impl SwimNarrator {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<SwimNode> for SwimNarrator {
     crate::narrates!(super::Swim);
 

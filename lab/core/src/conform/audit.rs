@@ -353,15 +353,3 @@ pub fn is_among<T: Serialize + PartialEq>(
 ) -> Result<(), String> {
     expected.map(|expected| check_response(caller, reported, &expected)).reduce(Result::or).unwrap_or(Ok(()))
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `format_call`")]
-pub use format_call as call;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `short_json`")]
-pub use short_json as shown;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `check_response`")]
-pub use check_response as differs;

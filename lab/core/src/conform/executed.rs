@@ -246,12 +246,6 @@ impl Executed {
     fn commit_index(&self, node: NodeId) -> u64 {
         self.commit_index.get(&node).copied().unwrap_or(0)
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `check_session_expired`")]
-    pub fn denies(&self, caller: Caller) -> Result<(), String> {
-        self.check_session_expired(caller)
-    }
 }
 
 impl State {

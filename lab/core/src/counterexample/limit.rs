@@ -56,7 +56,3 @@ impl Limit {
         })
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `DEFAULT_TIME_LIMIT`")]
-pub use DEFAULT_TIME_LIMIT as USUAL;

@@ -324,9 +324,3 @@ fn check_replay_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<
     .violation;
     violation.map_or(Ok(()), |violation| Err(violation.into()))
 }
-
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `check_replay`")]
-pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
-    check_replay::<A>(text)
-}

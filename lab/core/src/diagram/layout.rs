@@ -214,18 +214,6 @@ impl Rows {
             .map(|(prefix, text)| format!("{prefix} {style}{text}{style:#}"))
             .collect()
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `significant_lines`")]
-    pub fn telling(&self, max: usize) -> Vec<String> {
-        self.significant_lines(max)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `last_lines`")]
-    pub fn end(&self, max: usize) -> Vec<String> {
-        self.last_lines(max)
-    }
 }
 
 /// Formats the line that stands for omitted rows, such as "… 12 steps of routine traffic".

@@ -61,12 +61,6 @@ fn parse(text: &str) -> Option<Command> {
     })
 }
 
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
-pub fn typed(text: &str) -> Result<Command, String> {
-    parse_request(text)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

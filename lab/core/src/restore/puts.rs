@@ -80,11 +80,3 @@ fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
 pub fn read_request_json<R: From<Command> + Serialize>() -> String {
     serde_json::to_string(&R::from(Command::Get { key: 0 })).unwrap_or_default()
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `read_request_json`")]
-pub use read_request_json as read;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `WriteFirstRecords`")]
-pub use WriteFirstRecords as Seed;

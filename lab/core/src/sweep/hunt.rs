@@ -60,10 +60,6 @@ pub fn run_in_parallel<R: Send>(
     });
 }
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `run_in_parallel`")]
-pub use run_in_parallel as hunt;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -19,7 +19,6 @@ use crate::conform::{
     audit::{format_call, is_among},
 };
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for MapReduce {
     const SPEC: &'static str = "mapreduce/MapReduce";
 

@@ -47,7 +47,6 @@ pub type MapReduceNode = synod_mapreduce::MapReduce<TextJob>;
 
 const COORDINATOR: NodeId = NodeId(1);
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for MapReduce {
     type Node = MapReduceNode;
 
@@ -70,7 +69,6 @@ impl Algorithm for MapReduce {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for MapReduce {
     crate::forward! {
         promise: clients::promise(),

@@ -61,7 +61,6 @@ impl MapReduceNarrator {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<MapReduceNode> for MapReduceNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("mapreduce-{node}")

@@ -17,7 +17,6 @@ use crate::{
 
 mod judge;
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for MultiPaxos {
     const SPEC: &'static str = "paxos/MultiPaxos";
 

@@ -88,7 +88,6 @@ impl Algorithm for MultiPaxos {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for MultiPaxos {
     crate::forward! {
         load: clients::load,
@@ -228,8 +227,3 @@ impl Simulated for MultiPaxos {
 impl Replicates for MultiPaxos {
     const VICTIMS: &'static [(&'static str, Victim)] = &[("the leader", Victim::Favourite)];
 }
-
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `MultiPaxosNode`")]
-pub type Server = MultiPaxosNode;

@@ -14,7 +14,6 @@ pub struct MultiPaxosNarrator {
     ballots: Attempts,
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
     crate::narrates!(super::MultiPaxos);
 

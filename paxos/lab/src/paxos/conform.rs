@@ -17,7 +17,6 @@ use crate::conform::{
 };
 use crate::paxos::{Paxos, PaxosNode, Proposal, summary::proposed};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Paxos {
     const SPEC: &'static str = "paxos/Paxos";
 

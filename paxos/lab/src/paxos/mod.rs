@@ -69,7 +69,6 @@ impl Algorithm for Paxos {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Paxos {
     crate::forward! {
         promise: clients::promise(),
@@ -162,8 +161,3 @@ pub(crate) fn larger_than_majority(quorums: QuorumSizes, members: usize) -> Opti
     let larger = quorums.phase_1.max(quorums.phase_2);
     (larger > majority(members)).then_some(larger as u32)
 }
-
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `PaxosNode`")]
-pub type Server = PaxosNode;

@@ -20,7 +20,6 @@ pub struct PaxosNarrator {
     latest: BTreeMap<NodeId, Ballot>,
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<PaxosNode> for PaxosNarrator {
     crate::narrates!(super::Paxos);
 

@@ -13,7 +13,6 @@ use synod_quorum::{
 use super::{Abd, AbdNode};
 use crate::conform::{Conforms, NodeStep, are_all_nodes, names};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Abd {
     const SPEC: &'static str = "quorum/Abd";
 

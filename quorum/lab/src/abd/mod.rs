@@ -63,7 +63,6 @@ impl Algorithm for Abd {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Abd {
     crate::forward! {
         random_workload: clients::random_workload,

@@ -8,7 +8,6 @@ use super::AbdNode;
 #[derive(Debug)]
 pub(super) struct AbdNarrator;
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<AbdNode> for AbdNarrator {
     crate::narrates!(super::Abd);
 

@@ -17,7 +17,6 @@ use crate::{
     conform::{Conforms, NodeStep, are_all_nodes, names},
 };
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Dynamo {
     const SPEC: &'static str = "quorum/Dynamo";
 

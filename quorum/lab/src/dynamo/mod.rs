@@ -74,7 +74,6 @@ impl Algorithm for Dynamo {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Dynamo {
     crate::forward! {
         parse_request: clients::parse_request,

@@ -17,7 +17,6 @@ pub(super) struct DynamoNarrator {
     hints: BTreeMap<(NodeId, Key), CallId>,
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<DynamoNode> for DynamoNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("dynamo-{node}")

@@ -19,7 +19,6 @@ mod full;
 
 type Command = <Store as StateMachine>::Command;
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Raft {
     const SPEC: &'static str = "raft/Raft";
 

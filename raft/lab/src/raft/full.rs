@@ -53,7 +53,6 @@ impl Algorithm for FullRaft {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for FullRaft {
     crate::forward! {
         load: clients::load,

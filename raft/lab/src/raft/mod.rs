@@ -94,7 +94,6 @@ impl Algorithm for Raft {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Raft {
     crate::forward! {
         request: key_value::command,
@@ -190,8 +189,3 @@ pub fn renamed<C>(message: &RaftMessage<C>) -> &'static [(&'static str, &'static
 impl Replicates for Raft {
     const VICTIMS: &'static [(&'static str, Victim)] = &[("the leader", Victim::Favourite)];
 }
-
-/// The name of this type in version 0.1.0.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RaftNode`")]
-pub type Server = RaftNode;

@@ -49,7 +49,6 @@ fn is_timeout_now<N: EitherNode>(input: &Input<N>) -> bool {
     matches!(input, Input::Message(_, message) if message.body == Body::TimeoutNow)
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
     crate::narrates!(super::Raft);
 

@@ -9,7 +9,6 @@ mod stateright;
 mod spec;
 mod traces;
 
-mod compat;
 mod old_disk;
 mod runs;
 mod spans;

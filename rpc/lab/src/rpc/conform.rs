@@ -10,7 +10,6 @@ use synod_rpc::{Config, Ledger, Message, Receipt, Rpc, RpcEvent, View};
 use super::RemoteCalls;
 use crate::conform::{Conforms, Context, Judge, NodeStep, audit::short_json};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for RemoteCalls {
     const SPEC: &'static str = "rpc/Retry";
 

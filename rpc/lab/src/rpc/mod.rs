@@ -40,7 +40,6 @@ mod conform;
 #[derive(Debug)]
 pub struct RemoteCalls;
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for RemoteCalls {
     type Node = Rpc;
 
@@ -67,7 +66,6 @@ impl Algorithm for RemoteCalls {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for RemoteCalls {
     crate::forward! {
         promise: clients::promise(),

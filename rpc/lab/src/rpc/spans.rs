@@ -13,7 +13,6 @@ fn trace_key(call: CallId) -> TraceKey {
     TraceKey::call(call.client, call.number)
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<Rpc> for Attempts {
     crate::narrates!(super::RemoteCalls);
 

@@ -15,7 +15,6 @@ use crate::conform::{Conforms, NodeStep, are_all_nodes, names};
 /// answers that change nothing.
 const TELL: &str = "Tell";
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Snapshot {
     const SPEC: &'static str = "snapshot/ChandyLamport";
 

@@ -69,7 +69,6 @@ impl Algorithm for Snapshot {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Snapshot {
     crate::forward! {
         properties: Watch::<Example>::PROPERTIES,

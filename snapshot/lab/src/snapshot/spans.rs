@@ -15,7 +15,6 @@ fn trace_key(snapshot: u64) -> TraceKey {
     TraceKey::attempt(NodeId(1), format!("snapshot {snapshot}"))
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<SnapshotNode> for SnapshotNarrator {
     crate::narrates!(super::Snapshot);
 

@@ -17,7 +17,6 @@ use crate::conform::{Conforms, NodeStep, are_all_nodes};
 /// answers that change nothing.
 const TELL: &str = "Tell";
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Stream {
     const SPEC: &'static str = "snapshot/Stream";
 

@@ -40,7 +40,6 @@ pub struct Stream;
 
 pub type StreamNode = synod_snapshot::stream::Stream;
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Stream {
     type Node = StreamNode;
 
@@ -64,7 +63,6 @@ impl Algorithm for Stream {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Stream {
     crate::forward! {
         properties: Watch::PROPERTIES,

@@ -23,7 +23,6 @@ fn recovery(attempt: u64) -> TraceKey {
     TraceKey::attempt(NodeId(1), format!("start attempt={attempt}"))
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<StreamNode> for StreamNarrator {
     crate::narrates!(super::Stream);
 

@@ -12,7 +12,6 @@ use synod_transactions::saga::{
 use super::Saga;
 use crate::conform::{Conforms, NodeStep};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Saga {
     const SPEC: &'static str = "saga/Saga";
 

@@ -55,7 +55,6 @@ impl Algorithm for Saga {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Saga {
     crate::forward! {
         request: clients::request,

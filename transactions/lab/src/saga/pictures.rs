@@ -56,7 +56,6 @@ fn saga_of(message: &SagaMessage) -> Option<SagaId> {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<Server> for Traces {
     crate::narrates!(super::Saga);
 

@@ -13,7 +13,6 @@ use synod_transactions::sharded::{MAX_SHARDS, ShardEvent};
 use super::{Config, Event, Sharded, ShardedNode, View};
 use crate::conform::{Conforms, NodeStep};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Sharded {
     const SPEC: &'static str = "sharded/Sharded";
 

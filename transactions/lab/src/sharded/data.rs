@@ -9,9 +9,6 @@ pub struct Data(pub Store);
 impl Data {
     /// A shard of this many [bytes](Store::bytes) takes no further write but a delete.
     pub const MAX_BYTES: u64 = 4 << 20;
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.2", note = "renamed to `MAX_BYTES`")]
-    pub const MOST_BYTES: u64 = Self::MAX_BYTES;
 }
 
 impl StateMachine for Data {

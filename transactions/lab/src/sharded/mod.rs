@@ -49,7 +49,6 @@ pub use watch::Watch;
 #[derive(Debug)]
 pub struct Sharded;
 
-#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Sharded {
     type Node = ShardedNode;
 
@@ -73,7 +72,6 @@ impl Algorithm for Sharded {
     }
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Sharded {
     crate::forward! {
         request: clients::request,

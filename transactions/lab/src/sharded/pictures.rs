@@ -51,7 +51,6 @@ fn change(controller: NodeId, number: u64) -> TraceKey {
     TraceKey::attempt(controller, format!("reconfiguration {number} {controller}"))
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<ShardedNode> for ShardedNarrator {
     crate::narrates!(super::Sharded);
 

@@ -11,7 +11,6 @@ use synod_transactions::spanner::{
 use super::{Event, Message, Spanner, SpannerNode};
 use crate::conform::{Conforms, NodeStep};
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Spanner {
     const SPEC: &'static str = "spanner/Spanner";
 

@@ -72,7 +72,6 @@ const WITHIN_THE_BOUND: [Fault; Fault::DEFAULT.len() - 2] = {
     faults
 };
 
-#[synod_lab_core::with_deprecated_names]
 impl Simulated for Spanner {
     crate::forward! {
         random_workload: clients::random_workload,

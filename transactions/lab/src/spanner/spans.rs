@@ -14,7 +14,6 @@ fn trace_key(txn: TxnId) -> TraceKey {
     TraceKey::call(txn.call.client, txn.call.number)
 }
 
-#[synod_lab_core::with_deprecated_names]
 impl Narrator<SpannerNode> for Transactions {
     crate::narrates!(super::Spanner);
 

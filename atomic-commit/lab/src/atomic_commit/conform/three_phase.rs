@@ -19,7 +19,6 @@ use crate::{
     conform::{Conforms, Judge, NodeStep, names},
 };
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Commit<ThreePhase> {
     const SPEC: &'static str = "atomic-commit/ThreePhase";
     const TELLS_CRASHES: bool = true;

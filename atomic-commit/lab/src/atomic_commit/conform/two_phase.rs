@@ -17,7 +17,6 @@ use crate::{
     conform::{Conforms, Judge, NodeStep, names},
 };
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for Commit<TwoPhase> {
     const SPEC: &'static str = "atomic-commit/PresumedAbort";
 

@@ -40,7 +40,6 @@ const MODULES: &[(&str, &[&str])] = &[
     ("FullRaftTrace", &["StorePromise"]),
 ];
 
-#[synod_lab_core::with_deprecated_names]
 impl Conforms for FullRaft {
     const SPEC: &'static str = "raft/FullRaft";
     const TELLS_SYNCS: bool = true;
