@@ -54,7 +54,8 @@ pub type Checked = Result<(), Violation>;
 pub fn check<N: Protocol>(nodes: Nodes<'_, N>) -> Checked {
     for (id, node) in nodes.iter() {
         if let Err(violation) = locks_are_kept(node) {
-            return Err(Violation { story: format!("{id}: {}", violation.message()), ..violation });
+            let message = format!("{id}: {}", violation.message());
+            return Err(violation.with_message(message));
         }
     }
     Ok(())

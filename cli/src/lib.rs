@@ -2,18 +2,16 @@
 use std::process::ExitCode;
 
 use synod_cli_verbs::Repository;
-use synod_lab::{ALGORITHM_NAMES, Entry, LISTINGS, Listing};
+use synod_lab::{ALGORITHM_NAMES, ALGORITHMS, Entry};
 
 /// Parses the command line, and runs it with these algorithms. Exits as `synod` does: `synod --help` has the
 /// codes.
 pub fn main(entries: &[Entry]) -> ExitCode {
-    synod_cli_verbs::main(entries, Repository { listings: LISTINGS, names: ALGORITHM_NAMES })
-}
-
-/// Works like [`main`], for state machines of your own. `synod::machine::listing` makes each element, which
-/// adds backups to its entry.
-pub fn main_of(listings: &[Listing]) -> ExitCode {
-    synod_cli_verbs::main_of(listings, Repository { listings: LISTINGS, names: ALGORITHM_NAMES })
+    synod_cli_verbs::main(
+        entries,
+        Repository { entries: ALGORITHMS, names: ALGORITHM_NAMES },
+        env!("CARGO_PKG_VERSION"),
+    )
 }
 
 #[cfg(feature = "nodes")]

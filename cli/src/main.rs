@@ -2,7 +2,7 @@
 use std::process::ExitCode;
 
 use synod_cli_verbs::Repository;
-use synod_lab::{ALGORITHM_NAMES, ALGORITHMS, LISTINGS};
+use synod_lab::{ALGORITHM_NAMES, ALGORITHMS};
 
 /// With the system's allocator, a real node spends a quarter of its time allocating for gRPC.
 #[cfg(feature = "nodes")]
@@ -10,6 +10,6 @@ use synod_lab::{ALGORITHM_NAMES, ALGORITHMS, LISTINGS};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    let repository = Repository { listings: LISTINGS, names: ALGORITHM_NAMES };
-    synod_cli_verbs::main_with_version(ALGORITHMS, repository, env!("SYNOD_VERSION"))
+    let repository = Repository { entries: ALGORITHMS, names: ALGORITHM_NAMES };
+    synod_cli_verbs::main(ALGORITHMS, repository, env!("SYNOD_VERSION"))
 }

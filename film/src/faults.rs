@@ -4,8 +4,9 @@ use std::ops::Range;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use synod_protocol::{
-    NodeId, compat,
+    NodeId,
     fault::{FaultEvent, Partition, Phase},
+    stored,
 };
 
 use crate::recording::Recording;
@@ -36,9 +37,9 @@ impl Recording {
     /// does not know.
     pub(crate) fn add_fault(&mut self, text: &str, event: Option<&RawValue>) -> u64 {
         let names = &self.lanes[..self.nodes as usize];
-        let members = compat::Members { count: self.nodes, byzantine: self.byzantine, names };
+        let members = stored::Members { count: self.nodes, byzantine: self.byzantine, names };
         let event = event.and_then(|json| serde_json::from_str(json.get()).ok());
-        let event = event.unwrap_or_else(|| compat::parse_fault(text, members));
+        let event = event.unwrap_or_else(|| stored::parse_fault(text, members));
         // `Display` calls the nodes n1, n2 and so on, but Maelstrom's begin with n0.
         let has_default_names = (1..).zip(names).all(|(id, name)| NodeId(id).to_string() == *name);
         let label = if has_default_names { event.to_string() } else { text.to_owned() };

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use serde_json::Value;
 
-use synod_protocol::fault::{FaultEvent, FaultKind, InjectedFault, Partition};
+use synod_protocol::fault::{Fault, FaultEvent, InjectedFault, Partition};
 
 use crate::{
     interpreter::Rank,
@@ -83,7 +83,7 @@ fn cause(recording: &Recording) -> Option<Opening> {
             Kind::Crashed => format!("{} crashes", recording.lanes[step.lane? as usize]),
             Kind::Fault => match &recording.faults[&index] {
                 FaultEvent::Began(InjectedFault {
-                    kind: FaultKind::Partition,
+                    kind: Fault::Partition,
                     partition: Some(Partition::TwoWay { .. }),
                     ..
                 }) => recording.names.texts[step.detail as usize].to_string(),

@@ -15,7 +15,6 @@ use synod_protocol::{Answer, Caller, ClientId, Digest, Input, Node, NodeId, Plac
 
 use crate::{
     Action, Coverage, FaultModel, Promise, Scope, State, Symmetry, Views, WalkPlan, Watch,
-    assertion::install_hook as silence_node_panics,
     choices::Choosing,
     conditions::Conditions,
     connections,
@@ -26,6 +25,7 @@ use crate::{
     server::Server,
     step::{StepResult, WatchResult},
 };
+use synod_protocol_harness::panics::install_hook as silence_node_panics;
 
 /// The property that is violated when a node panics.
 pub const ASSERTION: &str = Violation::ASSERTION;
@@ -88,6 +88,8 @@ pub struct Cluster<N: Node, W> {
     pub(crate) conditions: Conditions<N>,
     /// The random walks that accompany a breadth-first search.
     pub(crate) walk_plan: Option<WalkPlan>,
+    /// The coverage goal to which a check returns a path.
+    pub(crate) wanted_goal: Option<&'static str>,
     /// A copy of this cluster with a larger budget. Random walks explore it, and the search does not.
     pub(crate) further: Option<Arc<Cluster<N, W>>>,
     /// Whether stateright does the breadth-first search.
@@ -141,6 +143,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             coverage: Arc::new(Coverage::new(scope.scripts.len())),
             conditions: Conditions::default(),
             walk_plan: None,
+            wanted_goal: None,
             further: None,
             #[cfg(feature = "stateright")]
             uses_stateright: false,

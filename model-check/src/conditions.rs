@@ -13,11 +13,11 @@ use synod_protocol::{Digest, Node, Nodes, StatelessCheck, Violation};
 
 use crate::{
     Action, Cluster, ClusterView, State, Watch,
-    assertion::catch_node_panic,
     cluster::{ASSERTION, goal, violated},
     memo::Memo,
     threads::lock,
 };
+use synod_protocol_harness::panics::{Panic, catch_node_panic};
 
 type Predicate<N> = dyn Fn(&ClusterView<'_, N>) -> bool + Send + Sync;
 
@@ -284,10 +284,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         let nodes = Nodes::new(&buffer.nodes).with_liars(self.scope.liars.bits()).correct();
         for (name, check) in &self.conditions.invariants {
-            let verdict = catch_node_panic(|| check(nodes))
-                .unwrap_or_else(|panic| Err(format!("its function panicked: {panic}")));
-            if let Err(message) = verdict {
-                return violated(name, message);
+            match catch_node_panic(|| check(nodes)) {
+                Ok(Ok(())) => {}
+                Ok(Err(message)) => return violated(name, message),
+                Err(Panic { message, location }) => {
+                    let violation = Violation::new(name, format!("its function panicked: {message}"));
+                    return Some(Arc::new(violation.raised_at(location)));
+                }
             }
         }
         lock(&self.conditions.buffers).push(buffer);
@@ -312,9 +315,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                         format!("it is false in this state:\n{state:?}").trim_end().to_owned(),
                     )
                 }
-                Err(panic) => {
-                    state.violation =
-                        violated(ASSERTION, format!("the closure of {:?} panicked: {panic}", property.name))
+                Err(Panic { message, location }) => {
+                    let message = format!("the closure of {:?} panicked: {message}", property.name);
+                    state.violation = Some(Arc::new(Violation::new(ASSERTION, message).raised_at(location)));
                 }
             }
         }

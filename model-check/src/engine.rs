@@ -82,6 +82,9 @@ pub struct Checked<N: Node> {
     pub always: Vec<&'static str>,
     /// The checker's own coverage goals that the budget allows, and those of [`Watch::SOMETIMES`].
     pub sometimes: Vec<GoalResult>,
+    /// A shortest path to the [wanted goal](Cluster::with_wanted_goal). There is none if the goal was not reached,
+    /// or if the search was not breadth first.
+    pub goal_path: Option<ActionPath<N>>,
 }
 
 /// The result for one coverage goal.
@@ -254,8 +257,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         limits: &Limits,
         progress: &Progress<'_>,
     ) -> Result<Checked<N>, CheckError> {
-        let no_goal = "";
-        self.check_with_goal_path(no_goal, engine, threads, limits, progress).map(|(checked, _)| checked)
+        self.run_check(engine, threads, limits, progress, None)
+    }
+
+    /// Asks a check for a shortest path to the coverage goal of this name: see [`Checked::goal_path`].
+    #[must_use]
+    pub fn with_wanted_goal(mut self, goal: Option<&'static str>) -> Self {
+        self.wanted_goal = goal;
+        self
     }
 
     /// Refers to the functions in which a search spends its time, so that the calling crate instantiates
@@ -270,22 +279,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.properties.sometimes.iter().map(|(name, _)| *name)
     }
 
-    /// Runs [`check`](Self::check), and also returns a shortest path to the coverage goal of this name. There
-    /// is none if the goal was not reached, or if the search was not breadth first.
-    ///
-    /// # Errors
-    /// The node cannot be checked.
-    pub fn check_with_goal_path(
-        self,
-        goal: &str,
-        engine: Engine,
-        threads: usize,
-        limits: &Limits,
-        progress: &Progress<'_>,
-    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
-        self.run_check(goal, engine, threads, limits, progress, None)
-    }
-
     /// Runs a check, and also passes `path_checker` the path to every state, or every random walk. Use it for
     /// invariants whose state a [`Watch`] cannot hold.
     ///
@@ -293,27 +286,24 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// The node cannot be checked.
     pub fn check_paths(
         self,
-        goal: &str,
         engine: Engine,
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
         path_checker: &mut PathChecker<'_, N>,
-    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
-        self.run_check(goal, engine, threads, limits, progress, Some(path_checker))
+    ) -> Result<Checked<N>, CheckError> {
+        self.run_check(engine, threads, limits, progress, Some(path_checker))
     }
 
-    /// Runs the search, and replays its paths to build the result. `goal` names the coverage goal whose path
-    /// is returned too.
+    /// Runs the search, and replays its paths to build the result.
     fn run_check(
         self,
-        goal: &str,
         engine: Engine,
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
         mut path_checker: Option<&mut PathChecker<'_, N>>,
-    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
+    ) -> Result<Checked<N>, CheckError> {
         self.require_checkable(engine)?;
         let cluster = Arc::new(self);
         let began = Instant::now();
@@ -331,8 +321,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
 
         let with_opening = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
-        let goal_bit =
-            cluster.properties.sometimes.iter().find(|(name, _)| *name == goal).map(|(_, bit)| *bit);
+        let goal_bit = cluster
+            .properties
+            .sometimes
+            .iter()
+            .find(|(name, _)| Some(*name) == cluster.wanted_goal)
+            .map(|(_, bit)| *bit);
         let goal_path = found.goal_paths.iter().find(|path| Some(path.bit) == goal_bit);
         let goal_path = goal_path.map(|path| {
             let (actions, _) = cluster.replay(&path.action_indices);
@@ -357,15 +351,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
 
         let reached_goals = cluster.reached_goals.load(Ordering::Relaxed);
-        let checked = Checked {
+        Ok(Checked {
             counts: found.counts,
             is_exhausted: found.is_exhausted && failure.is_none(),
             counterexample: failure
                 .map(|(violation, path)| Counterexample { violation, actions: with_opening(path) }),
             always: cluster.properties.always.clone(),
             sometimes: cluster.properties.goal_results(reached_goals, &found.goal_paths),
-        };
-        Ok((checked, goal_path))
+            goal_path,
+        })
     }
 
     /// Rejects, before the search begins, a node or a scope that the model or the engine does not support.
@@ -414,5 +408,3 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         with_stateright::serve(start, properties, &addresses);
     }
 }
-
-impl<N: Node, W: Watch<N>> Cluster<N, W> {}

@@ -4,7 +4,8 @@ use std::sync::{Arc, OnceLock};
 
 use synod_protocol::{Node, NodeId, Place, Violation, view_summary::ViewSummary};
 
-use crate::{Action, Budget, Cluster, State, Watch, assertion::catch_node_panic};
+use crate::{Action, Budget, Cluster, State, Watch};
+use synod_protocol_harness::panics::catch_node_panic;
 
 /// The kinds of action that a random walk tells apart.
 #[derive(Clone, Copy, PartialEq, Eq)]

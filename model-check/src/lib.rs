@@ -133,7 +133,6 @@ mod symmetry;
 pub use symmetry::Symmetry;
 
 mod properties;
-mod assertion;
 mod cluster_view;
 pub use cluster_view::ClusterView;
 mod conditions;

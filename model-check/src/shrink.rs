@@ -1,39 +1,37 @@
 //! Shrinks a failed walk within the model, which also works for properties that the simulator does not know.
 use synod_protocol::Node;
 
+use synod_protocol_harness::removal::remove_chunks;
+
 use crate::{Action, Cluster, Watch, paths::ViolatingPath};
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Removes actions from a failed walk for as long as it still violates the same property.
     pub(crate) fn shrunk(&self, action_indices: &[usize]) -> ViolatingPath<N> {
-        let (mut path, last_state) = self.replay(action_indices);
-        let Some(mut violation) = last_state.violation().cloned() else {
+        let (path, last_state) = self.replay(action_indices);
+        let Some(violation) = last_state.violation().cloned() else {
             return (crate::engine::does_not_repeat(), path);
         };
 
-        // Each pass tries to leave out every action, from last to first. One removal can make another
-        // possible, so the passes repeat until the path stops shrinking.
-        loop {
-            let length = path.len();
-            for index in (0..length).rev() {
-                let mut others = path.iter().take(index).chain(path.iter().skip(index + 1));
-                if let Some((found, shorter)) = self.follow(&mut others)
-                    && found.property == violation.property
-                {
-                    (violation, path) = (found, shorter);
-                }
-            }
-            if path.len() == length {
-                return (violation, path);
-            }
-        }
+        let property = violation.property.clone();
+        let mut best = (violation, path.clone());
+        remove_chunks((0..path.len() as u32).collect(), &mut |kept: &[u32]| {
+            let (found, taken) =
+                self.follow(&path, kept).filter(|((found, _), _)| found.property == property)?;
+            best = found;
+            Some(taken)
+        });
+        best
     }
 
-    /// Takes those of the actions that are still possible, up to the first violation.
-    fn follow(&self, actions: &mut dyn Iterator<Item = &Action<N>>) -> Option<ViolatingPath<N>> {
+    /// Takes those of the `kept` actions that are still possible, up to the first violation. Also returns their
+    /// indices.
+    fn follow(&self, actions: &[Action<N>], kept: &[u32]) -> Option<(ViolatingPath<N>, Vec<u32>)> {
         let mut state = self.start.clone();
         let mut path = Vec::new();
-        for wanted in actions {
+        let mut taken = Vec::new();
+        for &index in kept {
+            let wanted = &actions[index as usize];
             let mut enabled = Vec::new();
             self.enabled(&state, &mut enabled);
 
@@ -46,8 +44,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let Some(after) = self.successor(&state, action.clone()) else { continue };
 
             path.push(action.clone());
+            taken.push(index);
             if let Some(violation) = after.violation() {
-                return Some((violation.clone(), path));
+                return Some(((violation.clone(), path), taken));
             }
             state = after;
         }

@@ -11,19 +11,17 @@ use std::{
     sync::{Arc, atomic::Ordering},
 };
 
-use synod_protocol::{
-    Answer, Digest, Effect, Effects, Input, Node, NodeId, Place, Shared, Time, Violation, compat,
-};
+use synod_protocol::{Answer, Digest, Effect, Effects, Input, Node, NodeId, Place, Shared, Time, Violation};
 
 use crate::{
     Cluster, CrashModel, Moment, State, Watch,
-    assertion::catch_node_panic,
     choices::{Choosing, MAX_COMBINATIONS, TOO_MANY_CHOICES, combinations},
-    cluster::{ASSERTION, READS_THE_CLOCK, goal, violated},
+    cluster::{READS_THE_CLOCK, goal, violated},
     network::{Content, InFlight, Packet},
     server::Server,
     watch::Seen,
 };
+use synod_protocol_harness::panics::catch_node_panic;
 
 /// The seeds of the digests are arbitrary. They only keep the different kinds of cache keys apart.
 const INPUT_SEED: u64 = 5;
@@ -195,10 +193,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // A panic, or a read of a clock that the model lacks, ends the path.
         let node = match node {
             Ok(node) => node,
-            Err(assertion) => {
+            Err(panic) => {
                 let input = input.map(Input::summary);
-                let message = compat::panic_text(id, None, input.as_deref(), &assertion);
-                return StepResult { effects, ..StepResult::without_successor(violated(ASSERTION, message)) };
+                let violation =
+                    Violation::panic(id, None, input.as_deref(), &panic.message).raised_at(panic.location);
+                return StepResult { effects, ..StepResult::without_successor(Some(Arc::new(violation))) };
             }
         };
         if effects.clock_was_read() && now.is_none() {

@@ -4,7 +4,7 @@
 //! and its wording may change.
 //!
 //! ```
-//! use synod_protocol::fault::{FaultEvent, FaultKind};
+//! use synod_protocol::fault::{FaultEvent, Fault};
 //! use synod_protocol::{Node, Nodes, Observer, Step, Violation};
 //!
 //! /// Counts the partitions of a run.
@@ -12,8 +12,8 @@
 //!
 //! impl<N: Node> Observer<N> for PartitionCount {
 //!     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-//!         if let Some(FaultEvent::Began(fault)) = step.fault_event(nodes).as_deref() {
-//!             if fault.kind == FaultKind::Partition {
+//!         if let Some(FaultEvent::Began(fault)) = step.fault_event(nodes) {
+//!             if fault.kind == Fault::Partition {
 //!                 self.0 += 1;
 //!             }
 //!         }
@@ -21,17 +21,19 @@
 //!     }
 //! }
 //! ```
-use alloc::{borrow::Cow, string::String, vec, vec::Vec};
+use alloc::{string::String, vec, vec::Vec};
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Node, NodeId, Nodes, Step, StepKind, compat,
+    Node, NodeId, Nodes, Step, StepKind,
     liars::{Mutation, Split},
 };
 
 mod kinds;
-pub use kinds::{FaultKind, Target, Timing};
+pub use kinds::{Fault, Target, Timing};
+/// The name of [`Fault`] as the [`kind`](InjectedFault::kind) of an injected fault.
+pub type FaultKind = Fault;
 mod display;
 pub(crate) use display::names;
 
@@ -64,7 +66,7 @@ pub enum FaultEvent {
 #[non_exhaustive]
 pub struct InjectedFault {
     /// The kind of the fault.
-    pub kind: FaultKind,
+    pub kind: Fault,
     /// The victims. A partition or a fault of the whole network has none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<NodeId>,
@@ -145,18 +147,21 @@ pub enum ByzantineFault {
 }
 
 impl<N: Node> Step<'_, N> {
-    /// Returns the event of a [`StepKind::Fault`], given the `nodes` that the observer received with the
-    /// step.
-    ///
-    /// `StepKind` cannot gain a field, so the event travels with `nodes`. For a step that was stored without
-    /// it, the event is decoded from the step's text.
+    /// Returns the event of a [`StepKind::Fault`], in an observer that was given these nodes with the step.
     #[inline]
-    pub fn fault_event<'n>(&self, nodes: Nodes<'n, N>) -> Option<Cow<'n, FaultEvent>> {
-        let StepKind::Fault { what } = &self.what else { return None };
-        Some(match nodes.fault_event {
-            Some(event) => Cow::Borrowed(event),
-            None => Cow::Owned(compat::parse_fault(what, nodes.members())),
-        })
+    pub fn fault_event(&self, _: Nodes<'_, N>) -> Option<&FaultEvent> {
+        self.what.fault_event()
+    }
+}
+
+impl<N: Node> StepKind<'_, N> {
+    /// Returns the event of a [`StepKind::Fault`].
+    #[inline]
+    pub fn fault_event(&self) -> Option<&FaultEvent> {
+        match self {
+            StepKind::Fault { event, .. } => Some(event),
+            _ => None,
+        }
     }
 }
 
@@ -171,7 +176,7 @@ impl FaultEvent {
 
     /// Returns whether the event only precedes the [`StepKind::Crashed`] steps of its victims.
     pub fn is_crash(&self) -> bool {
-        matches!(self, FaultEvent::Began(fault) if fault.kind == FaultKind::Crash)
+        matches!(self, FaultEvent::Began(fault) if fault.kind == Fault::Crash)
     }
 
     /// Returns the nodes that the event affects.
@@ -192,12 +197,12 @@ impl FaultEvent {
 
 impl InjectedFault {
     /// Creates a fault that hits these nodes.
-    pub fn new(kind: FaultKind, nodes: &[NodeId]) -> InjectedFault {
+    pub fn new(kind: Fault, nodes: &[NodeId]) -> InjectedFault {
         InjectedFault { kind, nodes: nodes.to_vec(), partition: None, message_kind: None, amount_ms: None }
     }
 
     /// Creates a fault that cuts links.
-    pub fn cutting(kind: FaultKind, partition: Partition) -> InjectedFault {
+    pub fn cutting(kind: Fault, partition: Partition) -> InjectedFault {
         InjectedFault { partition: Some(partition), ..InjectedFault::new(kind, &[]) }
     }
 
@@ -212,8 +217,8 @@ impl InjectedFault {
 impl From<Partition> for InjectedFault {
     fn from(partition: Partition) -> InjectedFault {
         let kind = match partition {
-            Partition::OneWay { .. } => FaultKind::OneWay,
-            Partition::TwoWay { .. } | Partition::Ring(_) => FaultKind::Partition,
+            Partition::OneWay { .. } => Fault::OneWay,
+            Partition::TwoWay { .. } | Partition::Ring(_) => Fault::Partition,
         };
         InjectedFault::cutting(kind, partition)
     }

@@ -153,12 +153,10 @@ pub use observer::{Nodes, Observer};
 pub mod fault;
 
 mod violation;
-pub use violation::{NodePanic, Violation, ViolationKind};
-#[doc(hidden)]
-pub mod failure;
+pub use violation::{Cause, Violation};
 
 #[doc(hidden)]
-pub mod compat;
+pub mod stored;
 #[doc(hidden)]
 pub mod round;
 

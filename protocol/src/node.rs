@@ -121,6 +121,36 @@ pub trait Node: Value + Sized {
     /// after each step, so keep it to a few numbers.
     type View: Data;
 
+    /// Starts the node, at first and after each crash. The first disk is `Durable::default()`. No timer is
+    /// armed, because timers do not survive a crash.
+    fn boot(id: NodeId, config: &Self::Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self;
+
+    /// Handles a message from a node. Messages may be lost, duplicated and reordered.
+    fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>);
+
+    /// Handles a timeout. The timer is no longer armed.
+    fn on_timer(&mut self, timer: Self::Timer, out: &mut Effects<Self>);
+
+    /// Handles a client's request. A client that gets no answer retries with the same call number, possibly
+    /// at another node.
+    fn on_request(&mut self, from: Caller, request: &Self::Request, out: &mut Effects<Self>);
+
+    /// Returns the part of the state that traces record.
+    ///
+    /// A sweep's guided search takes the first four enum variants of the view for the node's *role*, and the
+    /// first six integers for its *numbers*. A `bool` or a string counts as a number, and an `Option` as a
+    /// variant. So put the role, the term and the indexes first, and make the role an enum. The walks that
+    /// crash a node after a change of role need that too.
+    ///
+    /// The search tells clusters apart by each node's role, and by the numbers in which it lags behind
+    /// another. It tells steps apart by the kind of their input, how stale their message was, the kinds of
+    /// their effects, and how the view changed. The model checker's walks tell clusters apart in the same
+    /// way.
+    fn view(&self) -> Self::View;
+
+    // ---- Optional members ----
+    // Each has a default that suits most algorithms.
+
     /// The name of each [size threshold](Effects::threshold) that the node asks for, and a value that a short
     /// run reaches. Sweeps use that value in some seeds.
     const THRESHOLDS: &'static [(&'static str, usize)] = &[];
@@ -134,10 +164,6 @@ pub trait Node: Value + Sized {
     /// [`send`](Effects::send) overtakes it there. Rule 5 allows these duplicates, and a harness may omit
     /// them.
     const KEEP_ALIVES: &'static [&'static str] = &[];
-
-    /// Starts the node, at first and after each crash. The first disk is `Durable::default()`. No timer is
-    /// armed, because timers do not survive a crash.
-    fn boot(id: NodeId, config: &Self::Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self;
 
     /// Restarts from `durable`, and may reuse what the crashed node had computed from its records. `lost` has
     /// the records that the crash lost.
@@ -232,24 +258,4 @@ pub trait Node: Value + Sized {
     fn default_deployment() -> Deployment<Self> {
         Deployment::new()
     }
-
-    /// Handles a message from a node. Messages may be lost, duplicated and reordered.
-    fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>);
-    /// Handles a timeout. The timer is no longer armed.
-    fn on_timer(&mut self, timer: Self::Timer, out: &mut Effects<Self>);
-    /// Handles a client's request. A client that gets no answer retries with the same call number, possibly
-    /// at another node.
-    fn on_request(&mut self, from: Caller, request: &Self::Request, out: &mut Effects<Self>);
-    /// Returns the part of the state that traces record.
-    ///
-    /// A sweep's guided search takes the first four enum variants of the view for the node's *role*, and the
-    /// first six integers for its *numbers*. A `bool` or a string counts as a number, and an `Option` as a
-    /// variant. So put the role, the term and the indexes first, and make the role an enum. The walks that
-    /// crash a node after a change of role need that too.
-    ///
-    /// The search tells clusters apart by each node's role, and by the numbers in which it lags behind
-    /// another. It tells steps apart by the kind of their input, how stale their message was, the kinds of
-    /// their effects, and how the view changed. The model checker's walks tell clusters apart in the same
-    /// way.
-    fn view(&self) -> Self::View;
 }

@@ -2,7 +2,7 @@
 use alloc::string::String;
 use core::cell::RefCell;
 
-use crate::{Input, Node, NodeId, Step, Violation, compat::Members, fault::FaultEvent};
+use crate::{Input, Node, NodeId, Step, Violation};
 
 /// Receives every step of a run, to check invariants or to record, hash or print the steps.
 ///
@@ -185,7 +185,6 @@ pub struct Nodes<'a, N> {
     hidden: u32,
     /// Whether the last place is that of an old disk.
     has_old_disk: bool,
-    pub(crate) fault_event: Option<&'a FaultEvent>,
 }
 
 #[inline]
@@ -203,18 +202,7 @@ impl<N> Copy for Nodes<'_, N> {}
 impl<'a, N> Nodes<'a, N> {
     /// Wraps a slice that starts with node 1.
     pub fn new(nodes: &'a [Option<N>]) -> Self {
-        Nodes { all: nodes, liars: 0, hidden: 0, has_old_disk: false, fault_event: None }
-    }
-
-    /// Attaches the event that [`Step::fault_event`] returns. A harness does this for each step that reports
-    /// a fault.
-    #[must_use]
-    pub fn with_fault_event(self, fault_event: Option<&'a FaultEvent>) -> Self {
-        Nodes { fault_event, ..self }
-    }
-
-    pub(crate) fn members(&self) -> Members<'static> {
-        Members { count: self.all.len() as u32, byzantine: self.liars, names: &[] }
+        Nodes { all: nodes, liars: 0, hidden: 0, has_old_disk: false }
     }
 
     /// Marks the Byzantine nodes, with one bit for each. The lowest bit stands for n1.

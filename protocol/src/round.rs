@@ -1,6 +1,8 @@
 //! The rounds in which a leader of Raft or Multi-Paxos has its leadership confirmed, and may get a lease.
 use core::time::Duration;
 
+mod wire;
+
 /// A round in which a leader has its leadership confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Round {

@@ -11,7 +11,7 @@ use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Answer, Caller, Choice, ClientId, Effect, Input, Node, NodeId, Time};
+use crate::{Answer, Caller, Choice, ClientId, Effect, Input, Node, NodeId, Time, fault::FaultEvent, stored};
 
 /// Identifies one copy of a message, request or response within a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -180,10 +180,14 @@ pub enum StepKind<'a, N: Node> {
         /// The call that timed out.
         caller: Caller,
     },
-    /// The harness injected or ended a fault, or began a phase. [`Step::fault_event`] says which.
+    /// The harness injected or ended a fault, or began a phase.
+    #[serde(deserialize_with = "stored::read_fault_step")]
     Fault {
-        /// The event as text, in a form that does not change between releases: `cut n1 n3 | n2 n4 n5`.
+        /// The step's label in a trace file, with the harness's own names for the nodes: `cut n1 n3 | n2`.
         what: Cow<'a, str>,
+        /// What happened. A trace file has it beside the step, under the key `fault_event`.
+        #[serde(skip_serializing)]
+        event: Cow<'a, FaultEvent>,
     },
     /// The node makes these random choices in its next step, which is a [`StepKind::Booted`] or a
     /// [`StepKind::Handled`]. That step is missing if an assertion failed in it. An observer may already see
@@ -203,6 +207,11 @@ impl<N: Node> Step<'_, N> {
 }
 
 impl<N: Node> StepKind<'_, N> {
+    /// Creates the step of a fault event, with the usual label.
+    pub fn fault(event: FaultEvent) -> Self {
+        StepKind::Fault { what: stored::fault_text(&event).into(), event: Cow::Owned(event) }
+    }
+
     /// Copies all borrowed data, except the durable state of [`StepKind::Booted`], which is dropped.
     pub fn into_owned(self) -> StepKind<'static, N> {
         fn own<B: alloc::borrow::ToOwned + ?Sized + 'static>(cow: Cow<'_, B>) -> Cow<'static, B> {
@@ -230,7 +239,7 @@ impl<N: Node> StepKind<'_, N> {
                 StepKind::Returned { packet, caller, answer: own(answer) }
             }
             StepKind::GaveUp { caller } => StepKind::GaveUp { caller },
-            StepKind::Fault { what } => StepKind::Fault { what: own(what) },
+            StepKind::Fault { what, event } => StepKind::Fault { what: own(what), event: own(event) },
             StepKind::Chose { choices } => StepKind::Chose { choices: own(choices) },
         }
     }

@@ -154,10 +154,10 @@ def spec_of(root: Path, folder: str, listing: str) -> str | None:
     """Follows a listing's `with_trace_validation::<T>` to the `SPEC` of `T`."""
     path = f"{folder}/lib.rs"
     text = read(root, path)
-    head = rf"^pub (?:const|static) {listing}: Listing"
+    head = rf"^pub (?:const|static) {listing}: Entry"
     definition = re.search(rf"{head}.*?;$", text, re.MULTILINE | re.DOTALL)
     if not definition:
-        raise Refused(path, 1, f"there is no `{listing}: Listing`, which {LIST} names")
+        raise Refused(path, 1, f"there is no `{listing}: Entry`, which {LIST} names")
     held = re.search(r"with_trace_validation::<(.*?)>\(\)", definition[0])
     if not held:
         return None

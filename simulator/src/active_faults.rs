@@ -3,7 +3,7 @@
 //! Faults overlap, and can hit nodes that are down, so an on/off switch would not work. Instead, each node
 //! stores when each of its faults ends, and is updated whenever a fault begins or ends, and at each boot.
 //! Overlapping faults of one class last until the latest one ends.
-use synod_protocol::fault::FaultKind;
+use synod_protocol::fault::Fault;
 use synod_protocol::{NodeId, Time};
 
 use crate::engine::{Engine, Event, node_index};
@@ -12,43 +12,43 @@ use crate::sorted_map::SortedMap;
 
 /// The end time of each fault. A crash lasts as long as the node stays down.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ActiveFaults(SortedMap<FaultKind, Time>);
+pub(crate) struct ActiveFaults(SortedMap<Fault, Time>);
 
 impl ActiveFaults {
-    fn add(&mut self, fault: FaultKind, until: Time) {
+    fn add(&mut self, fault: Fault, until: Time) {
         let last = self.0.get_or_default(fault);
         *last = until.max(*last);
     }
 
     /// Returns when the fault ends, or `None` if it is not active.
-    pub(crate) fn until(&self, fault: FaultKind, now: Time) -> Option<Time> {
+    pub(crate) fn until(&self, fault: Fault, now: Time) -> Option<Time> {
         self.0.get(&fault).copied().filter(|&until| until > now)
     }
 }
 
 impl Engine<'_> {
-    pub(crate) fn add_fault(&mut self, id: NodeId, fault: FaultKind, until: Time) {
+    pub(crate) fn add_fault(&mut self, id: NodeId, fault: Fault, until: Time) {
         self.servers[node_index(id)].active_faults.add(fault, until);
         self.refresh_fault_effects(id);
     }
 
-    pub(crate) fn has_fault(&self, id: NodeId, fault: FaultKind) -> bool {
+    pub(crate) fn has_fault(&self, id: NodeId, fault: Fault) -> bool {
         self.servers[node_index(id)].active_faults.until(fault, self.now).is_some()
     }
 
     /// Makes the node's disk slow or full, and pauses, slows or resumes its process, as its active faults
     /// require.
     pub(crate) fn refresh_fault_effects(&mut self, id: NodeId) {
-        let is_disk_slow = self.has_fault(id, FaultKind::Disk);
+        let is_disk_slow = self.has_fault(id, Fault::Disk);
         let server = &mut self.servers[node_index(id)];
         server.disk.is_slow = is_disk_slow;
-        server.disk.full_until = server.active_faults.until(FaultKind::FullDisk, self.now);
+        server.disk.full_until = server.active_faults.until(Fault::FullDisk, self.now);
         self.update_stall(id);
     }
 
     /// Applies the active clock faults after a boot, which does not clear them.
     pub(crate) fn apply_clock_faults(&mut self, id: NodeId) {
-        let is_strobed = self.has_fault(id, FaultKind::ClockStrobe);
+        let is_strobed = self.has_fault(id, Fault::ClockStrobe);
         let server = &mut self.servers[node_index(id)];
         // An algorithm that assumes synchronised clocks states their maximum error.
         if let Some(max_error) = self.clock_bound {
@@ -70,13 +70,13 @@ impl Engine<'_> {
     /// origin of the crash, such as a scenario's rule.
     pub(crate) fn stay_down(&mut self, id: NodeId, down_for: u64, source: Option<FaultSource>) {
         let boots_at = Time(self.now.0.saturating_add(down_for));
-        self.servers[node_index(id)].active_faults.add(FaultKind::Crash, boots_at);
+        self.servers[node_index(id)].active_faults.add(Fault::Crash, boots_at);
         self.queue.push(boots_at, Event::Boot(id, source));
     }
 
     /// Returns whether another crash or a pause keeps the node down. A paused machine does not boot.
     pub(crate) fn is_kept_down(&self, id: NodeId) -> bool {
-        self.has_fault(id, FaultKind::Crash) || self.has_fault(id, FaultKind::Pause)
+        self.has_fault(id, Fault::Crash) || self.has_fault(id, Fault::Pause)
     }
 
     /// Ends all faults of a node. It does not boot yet if it is down.

@@ -21,14 +21,14 @@ use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};
 
 use crate::alarm::Alarm;
 use crate::cluster::{Packet, Response};
-use crate::compat::DrawId;
-use crate::config::{Config, ExtraSettings};
+use crate::config::Config;
 use crate::deviations::Call;
 use crate::draw::{Draws, Site};
 use crate::engine::{Engine, Event};
 use crate::network::{End, Lane};
 use crate::phase::Phase;
 use crate::rate::Arrivals;
+use crate::stored::DrawId;
 
 mod timeout;
 
@@ -93,8 +93,8 @@ struct OpenCall {
 }
 
 impl Clients {
-    pub(crate) fn new(config: &Config, extra: &ExtraSettings) -> Self {
-        let scripted = config.clients..config.clients + extra.scripted_calls.len() as u32;
+    pub(crate) fn new(config: &Config) -> Self {
+        let scripted = config.clients..config.clients + config.client.calls.len() as u32;
         let ids = 1..=scripted.end;
         Clients {
             slots: ids.clone().map(|id| Client::new(config, ClientId(id))).collect(),
@@ -102,7 +102,7 @@ impl Clients {
             calls: 0,
             begun_in_safety: 0,
             ended_in_safety: 0,
-            arrivals: extra.rate.clone().map(|rate| Arrivals::new(rate, config.seed)),
+            arrivals: config.client.rate.clone().map(|rate| Arrivals::new(rate, config.seed)),
             scripted_left: scripted.len(),
             scripted,
         }
@@ -166,9 +166,10 @@ impl Engine<'_> {
             self.schedule_next_call(slot);
         }
 
-        for (slot, call) in self.clients.scripted.clone().zip(self.extra.scripted_calls.clone()) {
-            self.clients.slots[slot as usize].via = call.via;
-            self.set_alarm(slot, call.at);
+        let calls = Vec::from_iter(self.config.scripted_calls().map(|(_, at, call)| (at, call.via)));
+        for (slot, (at, via)) in self.clients.scripted.clone().zip(calls) {
+            self.clients.slots[slot as usize].via = via;
+            self.set_alarm(slot, at);
         }
 
         if let Some(arrivals) = &mut self.clients.arrivals {

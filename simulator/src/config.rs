@@ -9,22 +9,23 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::fault::FaultKind;
-use synod_protocol::{NodeId, majority};
+use synod_protocol::{ClientId, NodeId, Time, majority};
 
 use crate::deviations::Deviation;
-use crate::{Fault, Scenario};
+use crate::stored::StoredConfig;
+use crate::{Fault, LinkSpeed, LivenessPromise, Moment, Rate, Scenario, Target};
 
 mod check;
 pub(crate) use check::A_YEAR;
 mod error;
 pub use error::ConfigError;
-mod extra;
-pub use extra::{ExtraSettings, MixedSettings, ScriptedCall};
+mod mixed;
+pub use mixed::Mixed;
 mod display;
 mod lying;
 pub use lying::Lying;
-pub(crate) mod names;
+mod optional;
+pub(crate) use optional::format_time;
 mod knobs;
 pub use knobs::{KnobError, Override};
 pub(crate) use knobs::{parse_duration, parse_duration_range, parse_share};
@@ -35,6 +36,7 @@ pub(crate) use knobs::{parse_duration, parse_duration_range, parse_share};
 /// settings for classes of faults, and every setting can be set by hand. All durations are virtual, and at
 /// most a year.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "StoredConfig", into = "StoredConfig")]
 pub struct Config {
     /// Every random decision of the run is a function of this number.
     pub seed: u64,
@@ -46,6 +48,10 @@ pub struct Config {
     pub operations: u64,
     /// The time limit of the safety phase, which applies even if fewer calls have ended.
     pub safety: Duration,
+    /// Replaces the default limit on the steps of a run.
+    pub max_steps: Option<u64>,
+    /// What the cluster must achieve while faults are injected.
+    pub require: Require,
     /// What the cluster must achieve after the faults.
     pub liveness: LivenessGoal,
     /// The think times and timeouts of clients.
@@ -63,18 +69,21 @@ pub struct Config {
     /// How much of the cluster may fail.
     pub tolerance: Tolerance,
     /// The Byzantine nodes. Their twins (second copies with the same identity) are not counted in `nodes`.
-    #[serde(default, skip_serializing_if = "Lying::is_empty")]
     pub liars: Lying,
     /// Scripted faults, in addition to those of the nemesis.
     pub scenario: Option<Scenario>,
     /// The workload parameters. The simulator only stores them for the caller, which builds the
-    /// [`Workload`](crate::Workload) from [`Config::workload`]. Settings of the simulator that have no field,
-    /// such as `client.rate`, are kept here too.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    /// [`Workload`](crate::Workload) from them.
     pub load: BTreeMap<String, String>,
+    /// Overrides the algorithm's [size thresholds](synod_protocol::Node::THRESHOLDS), so that short runs reach
+    /// them.
+    pub thresholds: BTreeMap<String, usize>,
+    /// The settings of the nodes that change during the run.
+    pub mixed: Mixed,
+    /// The further runs that a sweep makes of this seed.
+    pub sweep: SweepSettings,
     /// If present, the run is a shrunk one: each random decision has its fault-free default, except those
     /// listed here ([`deviations`](crate::deviations)).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deviations: Option<Vec<Deviation>>,
 }
 
@@ -111,6 +120,39 @@ pub struct LivenessGoal {
     /// The time from the heal to the deadline. A cluster that misses it gets overtime before it counts as
     /// stuck.
     pub within: Duration,
+    /// Overrides the progress that the algorithm promises.
+    #[serde(skip)]
+    pub promise: Option<LivenessPromise>,
+    /// Overrides for how long a cluster that has missed the deadline may make no progress.
+    #[serde(skip)]
+    pub overtime: Option<Duration>,
+}
+
+/// Optional bounds on the cluster's performance during the safety phase.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Require {
+    /// The longest time in which no call may succeed.
+    pub max_outage: Option<Duration>,
+    /// Whether a change of leader is a violation.
+    pub stable_leader: bool,
+}
+
+/// The settings of the runs that a sweep adds to a seed's timed run. The simulator only stores them, and `None`
+/// leaves the choice to the sweep.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct SweepSettings {
+    /// `search.steps` is the budget of each seed's guided search.
+    pub search_steps: Option<u64>,
+    /// `search.memory` limits the states that a guided search keeps.
+    pub search_memory_mib: Option<u64>,
+    /// `old_disk.share` is the share of the seeds that add a run in which a replaced disk boots again.
+    pub old_disk_share: Option<f64>,
+    /// `large_values.share` is the share of the seeds that add a run with large values on slow links.
+    pub large_values_share: Option<f64>,
+    /// Whether the only untimed run is that in which a replaced disk boots again.
+    pub only_old_disk: bool,
+    /// Whether the untimed runs have as many nodes as the timed run. Otherwise each draws its size.
+    pub keeps_size: bool,
 }
 
 /// The timing of clients. Each has one call open at a time.
@@ -124,6 +166,32 @@ pub struct Client {
     pub back_off: Range<Duration>,
     /// The timeout of a whole call, after which the client gives up and a new client replaces it.
     pub give_up_after: Duration,
+    /// Whether a client that gives a call up goes on under its id instead, with the next number.
+    #[serde(skip)]
+    pub keeps_id: bool,
+    /// Makes the load an open loop: calls arrive at this rate, independently of earlier calls. The safety phase
+    /// then lasts for its whole time, and `clients`, `operations` and `think` apply only after it.
+    #[serde(skip)]
+    pub rate: Option<Rate>,
+    /// The size of the value that each call should write. The simulator only stores it for the caller, which
+    /// builds the workload.
+    #[serde(skip)]
+    pub value_bytes: Option<usize>,
+    /// The calls that a scenario makes, by the `N` of their settings `client.call.N`.
+    #[serde(skip)]
+    pub calls: BTreeMap<String, ScriptedCall>,
+}
+
+/// A call that a scenario makes. Its client makes no other call, and asks another node only if it is
+/// redirected.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ScriptedCall {
+    /// The moment of the call, which must be within the safety phase.
+    pub at: Moment,
+    /// The node that the client asks first.
+    pub via: NodeId,
+    /// The request in the algorithm's own notation.
+    pub request: String,
 }
 
 /// The behaviour of links while no partition cuts them.
@@ -140,6 +208,9 @@ pub struct Network {
     /// The bytes per second of each link between two nodes, in each direction. A message has the length of
     /// its JSON and 64 bytes more, and waits for those before it.
     pub bandwidth: Option<u64>,
+    /// Limits the speed of links for the whole run, also after the heal.
+    #[serde(skip)]
+    pub slow_links: Option<LinkSpeed>,
     /// How long a flapping link stays up or down.
     pub flap: Range<Duration>,
     /// If present, messages between nodes are delivered by priority, and not after a delay.
@@ -237,8 +308,12 @@ pub struct Process {
 pub struct Nemesis {
     /// The probability that a fault targets a preferred node, such as the leader.
     pub at_favourite: f64,
-    /// The enabled classes, which must be among [`Fault::striking`].
+    /// The enabled classes, which must be among [`Fault::scheduled`].
     pub strikes: BTreeMap<Fault, Strikes>,
+    /// The victims that replace the `who` of a scenario's action, by the numbers of the rule and of its action.
+    /// Both count from 1.
+    #[serde(skip)]
+    pub targets: BTreeMap<(usize, usize), Target>,
 }
 
 /// The schedule of one class of faults. Each time is drawn from its range.
@@ -248,6 +323,13 @@ pub struct Strikes {
     pub pause: Range<Duration>,
     /// How long the fault lasts: a cut, a slow disk, a node that is down.
     pub lasts: Range<Duration>,
+}
+
+impl LivenessGoal {
+    /// Creates a goal that keeps the algorithm's promise and the default overtime.
+    pub fn new(operations: u64, within: Duration) -> LivenessGoal {
+        LivenessGoal { operations, within, promise: None, overtime: None }
+    }
 }
 
 impl Config {
@@ -265,12 +347,18 @@ impl Config {
             clients: 5,
             operations: 2_000,
             safety: Duration::from_secs(60),
-            liveness: LivenessGoal { operations: 10, within: Duration::from_secs(20) },
+            max_steps: None,
+            require: Require::default(),
+            liveness: LivenessGoal::new(10, Duration::from_secs(20)),
             client: Client {
                 think: ms(0)..ms(200),
                 try_for: ms(400),
                 back_off: ms(20)..ms(80),
                 give_up_after: ms(4_000),
+                keeps_id: false,
+                rate: None,
+                value_bytes: None,
+                calls: BTreeMap::new(),
             },
             network: Network {
                 delay: Delay::Uniform(ms(1)..ms(5)),
@@ -278,6 +366,7 @@ impl Config {
                 loss: 0.0,
                 duplication: 0.0,
                 bandwidth: None,
+                slow_links: None,
                 flap: ms(20)..ms(600),
                 priorities: None,
             },
@@ -295,13 +384,31 @@ impl Config {
                 loop_down: ms(20)..ms(300),
                 may_wipe: false,
             },
-            nemesis: Nemesis { at_favourite: 0.5, strikes: BTreeMap::new() },
+            nemesis: Nemesis { at_favourite: 0.5, strikes: BTreeMap::new(), targets: BTreeMap::new() },
             tolerance: Tolerance::default(),
             liars: Lying::default(),
             scenario: None,
             load: BTreeMap::new(),
+            thresholds: BTreeMap::new(),
+            mixed: Mixed::default(),
+            sweep: SweepSettings::default(),
             deviations: None,
         }
+    }
+
+    /// Returns whether calls arrive at a [rate](Client::rate).
+    pub fn is_open_loop(&self) -> bool {
+        self.client.rate.is_some()
+    }
+
+    /// Returns the scripted calls, each with its own client and its virtual time. The workload is asked for the
+    /// first request of that client, and should return what the call says.
+    pub fn scripted_calls(&self) -> impl Iterator<Item = (ClientId, Time, &ScriptedCall)> {
+        // A fault phase of more than a year is invalid, and a share of it could overflow before the check says so.
+        let fault_phase = self.fault_phase().min(A_YEAR);
+        self.client.calls.values().zip(1..).map(move |(call, nth)| {
+            (ClientId(self.clients.saturating_add(nth)), Time::ZERO.after(call.at.of(fault_phase)), call)
+        })
     }
 
     /// Returns how many nodes must be up for the cluster to serve.
@@ -339,7 +446,7 @@ impl Config {
     /// Returns whether the fault may be injected, by its class, by a rule of the scenario, or by a deviation.
     pub fn uses_fault(&self, fault: Fault) -> bool {
         self.nemesis.strikes.contains_key(&fault)
-            || (fault == Fault::Crash && self.extra().schedules.contains_key(&FaultKind::PowerFailure))
+            || (fault == Fault::Crash && self.nemesis.strikes.contains_key(&Fault::PowerFailure))
             || self.scenario.as_ref().is_some_and(|scenario| scenario.uses_fault(fault))
             || self.deviations.iter().flatten().any(|deviation| deviation.uses_fault(fault))
     }

@@ -8,7 +8,7 @@ use std::ops::AddAssign;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Node, Nodes, Observer, Step, Violation, fault::FaultEvent};
 
-use crate::{Outages, compat::StoredVerdicts};
+use crate::Outages;
 
 /// Detects an algorithm's coverage goals.
 pub trait Sometimes<N: Node> {
@@ -68,9 +68,6 @@ impl<N: Node, S: Sometimes<N> + ?Sized> Sometimes<N> for Box<S> {
 #[serde(transparent)]
 pub struct Tally {
     counts: BTreeMap<String, u64>,
-    /// The verdicts on a run's properties, for released functions whose result types have no field for them.
-    #[serde(skip)]
-    pub(crate) compat: StoredVerdicts,
 }
 
 impl Tally {

@@ -11,11 +11,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use synod_protocol::NodeId;
 
-use crate::compat::DrawId;
 use crate::draw::{DrawKey, DrawRange, Site, nanos};
 use crate::engine::{Engine, Event, node_index};
 use crate::nemesis::FaultSource;
 use crate::phase::Phase;
+use crate::stored::DrawId;
 
 /// A crash that waits for its [`CrashPoint`].
 #[derive(Clone, Copy, Debug)]

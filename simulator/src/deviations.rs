@@ -159,7 +159,7 @@ fn nominal_config(config: &Config) -> Config {
     nominal.clock.offset = Duration::ZERO;
 
     // The injected faults are deviations now, so nothing else may schedule any.
-    nominal.clear_schedules();
+    nominal.nemesis.strikes.clear();
     // The scenario's heal time is not a deviation, so it stays.
     if let Some(scenario) = &mut nominal.scenario {
         scenario.rules.clear();
@@ -213,7 +213,7 @@ impl Deviation {
     pub(crate) fn uses_fault(&self, fault: Fault) -> bool {
         match self {
             Deviation::Strike(Strike { kind: StrikeKind::Fault { action, .. }, .. }) => {
-                action.kind() == fault.kind()
+                action.kind() == fault
             }
             Deviation::Strike(Strike { kind: StrikeKind::Wipe, .. }) => fault == Fault::Wipe,
             Deviation::Strike(_) => fault == Fault::Crash,

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use synod_protocol::NodeId;
-use synod_protocol::fault::{FaultKind, InjectedFault};
+use synod_protocol::fault::{Fault, InjectedFault};
 
 use crate::engine::{Engine, node_index};
 use crate::nemesis::Injection;
@@ -34,7 +34,7 @@ impl Engine<'_> {
                 victims.retain(|(victim, _)| admit(victim));
                 if victims.len() < planned {
                     // The trace must announce only the nodes that really crash.
-                    *announcement = Some(InjectedFault::new(FaultKind::Crash, &hit));
+                    *announcement = Some(InjectedFault::new(Fault::Crash, &hit));
                 }
             }
             Injection::CrashSoon { victims, .. } => victims.retain(admit),

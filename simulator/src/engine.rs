@@ -10,7 +10,7 @@ use synod_protocol::{Caller, NodeId, Place, Time, Violation, fault::FaultEvent};
 use crate::availability::Availability;
 use crate::client::Clients;
 use crate::cluster::{Cluster, Packet, TimerId};
-use crate::config::{Config, ExtraSettings};
+use crate::config::Config;
 use crate::connections::Connections;
 use crate::deviations::DeviationLog;
 use crate::draw::{DrawRange, nanos};
@@ -37,8 +37,6 @@ pub(crate) type Engine<'a> = State<dyn Cluster + 'a>;
 #[derive(Clone)]
 pub(crate) struct State<C: ?Sized> {
     pub(crate) config: Config,
-    /// The settings that `Config` stores as text, in decoded form.
-    pub(crate) extra: ExtraSettings,
     pub(crate) now: Time,
     /// How many events in a row happened at this same time.
     events_at_this_time: u64,
@@ -156,12 +154,7 @@ pub const STANDSTILL: &str = "Time goes on";
 const MAX_EVENTS_AT_ONE_TIME: u64 = 100_000;
 
 impl<C> State<C> {
-    pub(crate) fn new(
-        config: Config,
-        extra: ExtraSettings,
-        deviation_log: Option<Box<DeviationLog>>,
-        cluster: C,
-    ) -> Self {
+    pub(crate) fn new(config: Config, deviation_log: Option<Box<DeviationLog>>, cluster: C) -> Self {
         // The traffic model logs the delay of each message, so a run that is recorded or replayed always
         // needs one.
         let traffic = if deviation_log.is_some() {
@@ -173,14 +166,14 @@ impl<C> State<C> {
         State {
             now: Time::ZERO,
             events_at_this_time: 0,
-            step_limit: StepLimit::new(extra.max_steps, config.nodes),
+            step_limit: StepLimit::new(config.max_steps, config.nodes),
             queue: Queue::new(QueueKind::default()),
             stream: StepStream::new(config.seed),
             phase: Phase::Safety,
             liveness: Liveness::NotJudged,
             promise: LivenessPromise::default(),
             availability: Availability::default(),
-            requirements: Requirements::of(&extra),
+            requirements: Requirements::of(config.require),
             counts: Counts::default(),
             servers: Server::all(&config),
             sync: DrawRange::new(&config.disk.sync),
@@ -191,15 +184,14 @@ impl<C> State<C> {
             traffic,
             slow_links: None,
             connections: None,
-            clients: Clients::new(&config, &extra),
-            nemesis: Nemesis::new(&extra),
+            clients: Clients::new(&config),
+            nemesis: Nemesis::default(),
             always_restarts: |_| false,
             is_built_in: false,
             max_down: None,
             stalls: Stalls::default(),
             deviation_log,
             config,
-            extra,
             cluster,
         }
     }

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::fault::{FaultEvent, FaultKind, InjectedFault, Timing};
+use synod_protocol::fault::{Fault, FaultEvent, InjectedFault, Timing};
 use synod_protocol::{NodeId, Time};
 
 use crate::clock::Clock;
@@ -59,47 +59,47 @@ const RESTARTS_AFTER: Duration = Duration::from_millis(300);
 
 impl FaultAction {
     /// Returns the action of a fault class, or `None` if the class has none or needs a cut that is missing.
-    pub(crate) fn new(fault: FaultKind, cut: Option<Cut>) -> Option<FaultAction> {
+    pub(crate) fn new(fault: Fault, cut: Option<Cut>) -> Option<FaultAction> {
         Some(match fault {
-            FaultKind::Partition | FaultKind::OneWay => FaultAction::Cut(cut?),
-            FaultKind::Flapping => FaultAction::Flap { cut: cut?, is_cut: true },
-            FaultKind::Disk => FaultAction::SlowDisk,
-            FaultKind::FullDisk => FaultAction::FullDisk,
-            FaultKind::FailedSync => FaultAction::FailedSync,
-            FaultKind::BitRot => FaultAction::BitRot,
-            FaultKind::LatentError => FaultAction::LatentError,
-            FaultKind::Misdirection => FaultAction::Misdirection,
-            FaultKind::CrashLoop => FaultAction::CrashLoop,
-            FaultKind::Pause => FaultAction::Pause,
-            FaultKind::SlowNode => FaultAction::SlowNode,
-            FaultKind::ClockJump => FaultAction::ClockJump,
-            FaultKind::ClockStrobe => FaultAction::ClockStrobe { is_fast: false },
-            FaultKind::Clog => FaultAction::Clog,
-            FaultKind::Filter => FaultAction::Filter(None),
-            FaultKind::Disconnect => FaultAction::Disconnect,
+            Fault::Partition | Fault::OneWay => FaultAction::Cut(cut?),
+            Fault::Flapping => FaultAction::Flap { cut: cut?, is_cut: true },
+            Fault::Disk => FaultAction::SlowDisk,
+            Fault::FullDisk => FaultAction::FullDisk,
+            Fault::FailedSync => FaultAction::FailedSync,
+            Fault::BitRot => FaultAction::BitRot,
+            Fault::LatentError => FaultAction::LatentError,
+            Fault::Misdirection => FaultAction::Misdirection,
+            Fault::CrashLoop => FaultAction::CrashLoop,
+            Fault::Pause => FaultAction::Pause,
+            Fault::SlowNode => FaultAction::SlowNode,
+            Fault::ClockJump => FaultAction::ClockJump,
+            Fault::ClockStrobe => FaultAction::ClockStrobe { is_fast: false },
+            Fault::Clog => FaultAction::Clog,
+            Fault::Filter => FaultAction::Filter(None),
+            Fault::Disconnect => FaultAction::Disconnect,
             _ => return None,
         })
     }
 
-    pub(crate) fn kind(&self) -> FaultKind {
+    pub(crate) fn kind(&self) -> Fault {
         match self {
-            FaultAction::Cut(cut) if cut.is_one_way() => FaultKind::OneWay,
-            FaultAction::Cut(_) => FaultKind::Partition,
-            FaultAction::Flap { .. } => FaultKind::Flapping,
-            FaultAction::SlowDisk => FaultKind::Disk,
-            FaultAction::FullDisk => FaultKind::FullDisk,
-            FaultAction::FailedSync => FaultKind::FailedSync,
-            FaultAction::BitRot => FaultKind::BitRot,
-            FaultAction::LatentError => FaultKind::LatentError,
-            FaultAction::Misdirection => FaultKind::Misdirection,
-            FaultAction::CrashLoop => FaultKind::CrashLoop,
-            FaultAction::Pause => FaultKind::Pause,
-            FaultAction::SlowNode => FaultKind::SlowNode,
-            FaultAction::ClockJump => FaultKind::ClockJump,
-            FaultAction::ClockStrobe { .. } => FaultKind::ClockStrobe,
-            FaultAction::Clog => FaultKind::Clog,
-            FaultAction::Filter(_) => FaultKind::Filter,
-            FaultAction::Disconnect => FaultKind::Disconnect,
+            FaultAction::Cut(cut) if cut.is_one_way() => Fault::OneWay,
+            FaultAction::Cut(_) => Fault::Partition,
+            FaultAction::Flap { .. } => Fault::Flapping,
+            FaultAction::SlowDisk => Fault::Disk,
+            FaultAction::FullDisk => Fault::FullDisk,
+            FaultAction::FailedSync => Fault::FailedSync,
+            FaultAction::BitRot => Fault::BitRot,
+            FaultAction::LatentError => Fault::LatentError,
+            FaultAction::Misdirection => Fault::Misdirection,
+            FaultAction::CrashLoop => Fault::CrashLoop,
+            FaultAction::Pause => Fault::Pause,
+            FaultAction::SlowNode => Fault::SlowNode,
+            FaultAction::ClockJump => Fault::ClockJump,
+            FaultAction::ClockStrobe { .. } => Fault::ClockStrobe,
+            FaultAction::Clog => Fault::Clog,
+            FaultAction::Filter(_) => Fault::Filter,
+            FaultAction::Disconnect => Fault::Disconnect,
         }
     }
 

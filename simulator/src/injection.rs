@@ -4,7 +4,7 @@
 //! A fault has one of three sources: the schedule of a kind of fault (`Random`), a rule of the user's fault
 //! script (`Rule`), or the recorded faults of a run that is being shrunk or replayed (`Deviation`). Each
 //! source has one fault at a time.
-use synod_protocol::fault::{FaultEvent, FaultKind};
+use synod_protocol::fault::{Fault, FaultEvent};
 use synod_protocol::{NodeId, Time, Violation};
 
 use crate::active_faults::ActiveFaults;
@@ -18,7 +18,7 @@ impl Engine<'_> {
     /// Queues the first fault of each source, and the end of all faults if the scenario gives a time for
     /// that.
     pub(crate) fn start_nemesis(&mut self) {
-        for fault in FaultKind::scheduled() {
+        for fault in Fault::scheduled() {
             self.schedule_next_fault(FaultSource::Random(fault));
         }
 

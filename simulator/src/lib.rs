@@ -90,17 +90,16 @@
 
 mod config;
 pub use config::{
-    Client, Clock, Config, ConfigError, Delay, Disk, KnobError, LivenessGoal, Lying, Nemesis, Network,
-    Override, Priorities, Process, ScriptedCall, Strikes, Tolerance,
+    Client, Clock, Config, ConfigError, Delay, Disk, KnobError, LivenessGoal, Lying, Mixed, Nemesis, Network,
+    Override, Priorities, Process, Require, ScriptedCall, Strikes, SweepSettings, Tolerance,
 };
-#[doc(hidden)]
-pub use config::{ExtraSettings, MixedSettings};
 
 mod group;
 pub use group::Group;
 
 mod fault;
-pub use fault::{Fault, UnknownFault};
+pub use fault::parse_faults;
+pub use synod_protocol::fault::Fault;
 
 mod simulation;
 pub use simulation::{Disagreement, Simulation, Workload};
@@ -114,10 +113,9 @@ mod steps;
 
 mod alarm;
 mod assertion;
-#[doc(hidden)]
-pub use assertion::catch_node_panic;
 mod client;
 mod rate;
+pub use rate::Rate;
 mod step_limit;
 mod server;
 mod timers;
@@ -128,7 +126,7 @@ mod packets;
 mod connections;
 mod traffic;
 mod slow_links;
-pub use slow_links::LinkUsage;
+pub use slow_links::{LinkSpeed, LinkUsage};
 mod recovery;
 mod syncing;
 mod store;
@@ -142,7 +140,9 @@ mod crashes;
 mod down_limit;
 mod stall;
 mod scenario;
-pub use scenario::{Action, Moment, Predicates, Rule, Scenario, ScenarioError, Vocabulary, When, Who};
+pub use scenario::{
+    Action, Moment, Predicates, Rule, Scenario, ScenarioError, Target, Vocabulary, When, Who,
+};
 mod partition;
 pub use partition::Shape;
 mod phase;
@@ -164,8 +164,6 @@ pub use coverage::{Counting, Partitions, Sometimes, Tally};
 mod outages;
 pub use outages::Outages;
 mod outcome;
-#[doc(hidden)]
-pub use outcome::FinishedRun;
 pub use outcome::{Counts, Liveness, Outcome};
 pub use synod_protocol::ClientCall;
 
@@ -181,8 +179,7 @@ pub use journal::{Divergence, Entry, Journal};
 /// saves build time. The owner of the cell can inspect the observer at any time.
 pub type DynObserver<'a, N> = &'a std::cell::RefCell<dyn synod_protocol::Observer<N> + 'a>;
 
-mod compat;
-pub use compat::{panic_place, panic_step};
+mod stored;
 
 mod stream;
 

@@ -41,14 +41,18 @@ pub enum LivenessPromise {
 impl LivenessPromise {
     pub(crate) const SYNTAX: &str = "every-call, sticky, some-calls, under-load or default";
 
-    pub(crate) fn parse(text: &str) -> Option<LivenessPromise> {
-        match text {
-            "every-call" => Some(LivenessPromise::EveryCall),
-            "sticky" => Some(LivenessPromise::Sticky),
-            "some-calls" => Some(LivenessPromise::SomeCalls),
-            "under-load" => Some(LivenessPromise::UnderLoad),
-            _ => None,
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            LivenessPromise::EveryCall => "every-call",
+            LivenessPromise::Sticky => "sticky",
+            LivenessPromise::SomeCalls => "some-calls",
+            LivenessPromise::UnderLoad => "under-load",
         }
+    }
+
+    pub(crate) fn parse(text: &str) -> Option<LivenessPromise> {
+        use LivenessPromise::{EveryCall, SomeCalls, Sticky, UnderLoad};
+        [EveryCall, Sticky, SomeCalls, UnderLoad].into_iter().find(|promise| promise.name() == text)
     }
 
     /// Returns whether each single call must be answered.
@@ -91,17 +95,21 @@ const TICKS: u32 = 200;
 const MIN_PAUSE: Duration = Duration::from_millis(1);
 
 impl Engine<'_> {
-    /// Starts the phase, and schedules its deadline. The run's optional settings (`extra`) may override the
+    /// Starts the phase, and schedules its deadline. The run's settings may override the
     /// promise and the overtime.
     pub(crate) fn begin_liveness(&mut self, healed: Vec<NodeId>) {
-        self.promise = self.extra.liveness_promise.unwrap_or(self.promise);
+        self.promise = self.config.liveness.promise.unwrap_or(self.promise);
         self.phase = Phase::Liveness(Progress {
             awaits_every_call: self.promise.covers_every_call(healed.len() == self.servers.len()),
             healed,
             healed_at: self.now,
             succeeded: 0,
             first_success: None,
-            overtime: self.extra.overtime.unwrap_or_else(|| default_overtime(self.config.liveness.within)),
+            overtime: self
+                .config
+                .liveness
+                .overtime
+                .unwrap_or_else(|| default_overtime(self.config.liveness.within)),
             stuck_at: None,
             probes: 0,
         });

@@ -7,14 +7,13 @@
 //! next fault, and at that time `draw_for_kind` or `draw_for_rule` draws the `Injection`.
 //!
 //! Some faults are aimed at one of the `preferred_victims`, which the algorithm names: usually its leader.
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use synod_protocol::fault::{FaultKind, InjectedFault};
+use synod_protocol::fault::{Fault, InjectedFault};
 use synod_protocol::{NodeId, Time, majority};
 
-use crate::config::{Config, ExtraSettings, Strikes};
+use crate::config::Config;
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site, nanos};
 use crate::fault_action::{FaultAction, OngoingFault};
@@ -26,7 +25,7 @@ use crate::scenario::{Action, Target, When, Who};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FaultSource {
     /// The schedule of one kind of fault.
-    Random(FaultKind),
+    Random(Fault),
     /// A rule of the scenario, counted from 0.
     Rule(u16),
     /// A fault that a shrunk run lists with its time and victims, in `Config::deviations`. These are counted
@@ -38,10 +37,10 @@ impl FaultSource {
     /// Returns the key for this source's draws. Seeds depend on these numbers.
     fn draw_key(self) -> u64 {
         match self {
-            FaultSource::Random(FaultKind::Partition) => 1,
-            FaultSource::Random(FaultKind::OneWay) => 2,
-            FaultSource::Random(FaultKind::Crash) => 3,
-            FaultSource::Random(FaultKind::Disk) => 4,
+            FaultSource::Random(Fault::Partition) => 1,
+            FaultSource::Random(Fault::OneWay) => 2,
+            FaultSource::Random(Fault::Crash) => 3,
+            FaultSource::Random(Fault::Disk) => 4,
             FaultSource::Random(kind) => 100 + kind as u64,
             FaultSource::Rule(rule) => 10_000 + u64::from(rule),
             // A listed fault is fully specified, and needs no draws.
@@ -71,11 +70,6 @@ pub(crate) enum Injection {
 
 #[derive(Clone, Default)]
 pub(crate) struct Nemesis {
-    /// How often and for how long each enabled kind of fault is injected.
-    schedules: BTreeMap<FaultKind, Strikes>,
-    /// The targets, such as a follower or a link, that replace the `who` of a scenario's actions, by rule and
-    /// action from 1.
-    targets: BTreeMap<(usize, usize), Target>,
     /// The states of the three variants of `FaultSource`, indexed by kind, rule and deviation.
     random_kinds: Vec<SourceState>,
     rules: Vec<SourceState>,
@@ -106,10 +100,6 @@ struct SourceState {
 }
 
 impl Nemesis {
-    pub(crate) fn new(extra: &ExtraSettings) -> Nemesis {
-        Nemesis { schedules: extra.schedules.clone(), targets: extra.targets.clone(), ..Nemesis::default() }
-    }
-
     /// Returns whether every group can do without the disk of this node, besides those that are damaged.
     pub(crate) fn groups_can_spare(&self, id: NodeId) -> bool {
         self.groups.iter().all(|group| group.can_spare(id, &self.damaged))
@@ -130,7 +120,7 @@ impl Nemesis {
     /// Plans the next fault of a source. Returns its time, unless there is none or it waits for a predicate.
     pub(crate) fn plan(&mut self, source: FaultSource, config: &Config, now: Time) -> Option<Time> {
         let when = match source {
-            FaultSource::Random(kind) => When::Every(self.schedules.get(&kind)?.pause.clone()),
+            FaultSource::Random(kind) => When::Every(config.nemesis.strikes.get(&kind)?.pause.clone()),
             FaultSource::Rule(rule) => config.scenario.as_ref()?.rules.get(usize::from(rule))?.when.clone(),
             FaultSource::Deviation(_) => return None,
         };
@@ -233,12 +223,12 @@ impl Nemesis {
     /// Chooses the planned fault of a kind. Returns `None` if it can never have a victim.
     pub(crate) fn draw_for_kind(
         &mut self,
-        kind: FaultKind,
+        kind: Fault,
         preferred_victims: &[NodeId],
         config: &Config,
         now: Time,
     ) -> Option<Injection> {
-        let durations = &self.schedules.get(&kind)?.lasts.clone();
+        let durations = &config.nemesis.strikes.get(&kind)?.lasts;
         let mut draws = self.take_draws(FaultSource::Random(kind))?;
         let until = now.after(draws.within(durations));
 
@@ -252,23 +242,21 @@ impl Nemesis {
         let any_victim = |draws: &mut Draws| draws.pick(&config.nodes_that_may_fail()).copied();
 
         let cut = match kind {
-            FaultKind::Crash => return Some(draw_crash(config, aimed_victim, durations, draws)),
-            FaultKind::PowerFailure => {
+            Fault::Crash => return Some(draw_crash(config, aimed_victim, durations, draws)),
+            Fault::PowerFailure => {
                 return Some(crash_together(
-                    FaultKind::PowerFailure,
+                    Fault::PowerFailure,
                     config.nodes_that_may_fail(),
                     durations,
                     draws,
                 ));
             }
-            FaultKind::Wipe => {
+            Fault::Wipe => {
                 let victim = aimed_victim.or_else(|| any_victim(&mut draws));
                 return Some(Injection::Wipe { victim, down_for: nanos(draws.within(durations)) });
             }
-            FaultKind::Partition | FaultKind::Flapping => {
-                partition::two_way(config.nodes, aimed_at, &mut draws)
-            }
-            FaultKind::OneWay => partition::one_way(config.nodes, aimed_at, &mut draws),
+            Fault::Partition | Fault::Flapping => partition::two_way(config.nodes, aimed_at, &mut draws),
+            Fault::OneWay => partition::one_way(config.nodes, aimed_at, &mut draws),
             _ => None,
         };
 
@@ -311,14 +299,13 @@ fn draw_crash(
         return Injection::CrashSoon { victims, down_for, point };
     }
 
-    let kind =
-        if victims.len() == config.nodes as usize { FaultKind::PowerFailure } else { FaultKind::Crash };
+    let kind = if victims.len() == config.nodes as usize { Fault::PowerFailure } else { Fault::Crash };
     crash_together(kind, victims, durations, draws)
 }
 
 /// Crashes the victims now. Each stays down for a time of its own.
 fn crash_together(
-    kind: FaultKind,
+    kind: Fault,
     victims: Vec<NodeId>,
     durations: &Range<Duration>,
     mut draws: Draws,
@@ -346,7 +333,7 @@ impl Nemesis {
         let &(action, nth) = draws.pick(&Vec::from_iter(alternatives.iter().zip(1..)))?;
         let until = now.after(draws.within(&action.lasts));
 
-        let injection = match self.targets.get(&(usize::from(rule) + 1, nth)) {
+        let injection = match config.nemesis.targets.get(&(usize::from(rule) + 1, nth)) {
             Some(target) => {
                 let fault = action.does;
                 let may_fail = |id: &NodeId| fault.is_of_links() || !config.tolerance.spared.contains(id);
@@ -381,38 +368,36 @@ fn injection_of_action(
     // Several victims, but not all nodes, can form one side of a partition.
     let is_a_side = (2..nodes as usize).contains(&victims.len());
 
-    let cut = match (fault.kind(), action.shape) {
-        (FaultKind::Crash, _) => {
-            let announcement = Some(InjectedFault::new(FaultKind::Crash, &victims));
+    let cut = match (fault, action.shape) {
+        (Fault::Crash, _) => {
+            let announcement = Some(InjectedFault::new(Fault::Crash, &victims));
             let down = |victim| (victim, nanos(draws.within(&action.lasts)));
             return Some(Injection::Crash { victims: victims.into_iter().map(down).collect(), announcement });
         }
-        (FaultKind::Wipe, _) => {
+        (Fault::Wipe, _) => {
             return Some(Injection::Wipe {
                 victim: Some(first),
                 down_for: nanos(draws.within(&action.lasts)),
             });
         }
-        (FaultKind::OneWay | FaultKind::Partition | FaultKind::Flapping, None)
-            if let Some(target) = target =>
-        {
+        (Fault::OneWay | Fault::Partition | Fault::Flapping, None) if let Some(target) = target => {
             // The cut severs the link that the target names, or else separates its nodes from all others.
             target.cut(fault, &victims, nodes)
         }
-        (FaultKind::OneWay, _) => partition::one_way(nodes, aimed_at, &mut draws),
-        (FaultKind::Partition | FaultKind::Flapping, None | Some(Shape::Halves)) if is_a_side => {
+        (Fault::OneWay, _) => partition::one_way(nodes, aimed_at, &mut draws),
+        (Fault::Partition | Fault::Flapping, None | Some(Shape::Halves)) if is_a_side => {
             Some(partition::isolate(nodes, &victims))
         }
-        (FaultKind::Partition | FaultKind::Flapping, Some(shape)) => {
+        (Fault::Partition | Fault::Flapping, Some(shape)) => {
             partition::with_shape(shape, nodes, aimed_at, &mut draws)
         }
-        (FaultKind::Partition | FaultKind::Flapping, None) => partition::two_way(nodes, aimed_at, &mut draws),
+        (Fault::Partition | Fault::Flapping, None) => partition::two_way(nodes, aimed_at, &mut draws),
         _ => None,
     };
 
-    let action = match fault.kind() {
+    let action = match fault {
         // A filter drops the messages of one kind.
-        FaultKind::Filter => FaultAction::Filter(action.kind.clone()),
+        Fault::Filter => FaultAction::Filter(action.kind.clone()),
         // A cut may need more nodes than there are.
         other => FaultAction::new(other, cut)?,
     };

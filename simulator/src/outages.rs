@@ -1,6 +1,6 @@
 //! Tracks the active faults, for an observer that sees only what the simulator announces.
+use synod_protocol::NodeId;
 use synod_protocol::fault::{FaultEvent, InjectedFault, Timing};
-use synod_protocol::{NodeId, compat};
 
 /// The nodes that are down, and the faults that have begun and not ended. Loss, delay and drift last for the
 /// whole run, and are not among them.
@@ -30,12 +30,6 @@ impl Outages {
             FaultEvent::AllEnded => self.active.clear(),
             _ => {}
         }
-    }
-
-    /// Does the same as [`record`](Outages::record), given only the text of a
-    /// [`StepKind::Fault`](synod_protocol::StepKind::Fault).
-    pub fn announce(&mut self, what: &str) {
-        self.record(&compat::parse_fault(what, compat::Members::default()));
     }
 
     /// Returns the faults that have begun and not ended, oldest first.

@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use crate::coverage::Tally;
 use serde::{Deserialize, Serialize};
-use synod_protocol::{ClientCall, Node, NodeId, Time, Violation, failure::Failure, verdicts::Verdicts};
+use synod_protocol::{ClientCall, Node, NodeId, Time, Violation, verdicts::Verdicts};
 
 /// The result of a timed run. The run has failed if it has a violation, or if its liveness [is
 /// stuck](Liveness::is_stuck).
@@ -13,6 +13,10 @@ pub struct Outcome<N: Node> {
     pub violation: Option<Violation>,
     /// The verdict of the liveness phase. A stuck cluster is reported only here, and not as a violation.
     pub liveness: Liveness,
+    /// The verdicts on the settings `require.*`. They apply only if no violation or limit ended the run early.
+    pub requirements: Verdicts,
+    /// Only a run with slow links counts bytes.
+    pub link_usage: Option<crate::LinkUsage>,
     /// The numbers of packets, calls and faults, over all phases.
     pub counts: Counts,
     /// The rules of the scenario that never hit a node, counted from 1.
@@ -25,21 +29,6 @@ pub struct Outcome<N: Node> {
     pub trace_hash: u64,
     /// The virtual time of the last event.
     pub end: Time,
-}
-
-/// All results of a run, including those for which the released [`Outcome`] has no field.
-#[doc(hidden)]
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct FinishedRun<N: Node> {
-    pub outcome: Outcome<N>,
-    /// The outcome's violation, with its kind.
-    pub failure: Option<Failure>,
-    /// The verdicts on the settings `require.*`. They apply only if no violation or limit ended the run
-    /// early.
-    pub requirements: Verdicts,
-    /// Only a run with slow links counts bytes.
-    pub link_usage: Option<crate::LinkUsage>,
 }
 
 /// Whether the cluster served new calls after the heal, and finished what it had begun.

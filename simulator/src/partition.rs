@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, fault::Partition, majority};
 
-use crate::compat::StoredCut;
 use crate::draw::Draws;
+use crate::stored::StoredCut;
 
 /// A partition with the directed links that it cuts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

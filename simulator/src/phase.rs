@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use synod_protocol::fault::{self, FaultEvent};
-use synod_protocol::{NodeId, Place, Time, Violation, compat};
+use synod_protocol::{NodeId, Place, Time, Violation, stored};
 
 use crate::engine::{Engine, Event, node_index};
 use crate::group::choose_healed_nodes;
@@ -213,6 +213,6 @@ impl Engine<'_> {
 
     /// Emits the step that tells observers about a fault or a phase.
     pub(crate) fn announce(&mut self, event: FaultEvent) {
-        self.emit(Place::Network, UntypedStep::Fault { event: &event, text: &compat::fault_text(&event) });
+        self.emit(Place::Network, UntypedStep::Fault { event: &event, text: &stored::fault_text(&event) });
     }
 }

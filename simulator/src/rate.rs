@@ -3,16 +3,12 @@
 //! A client still has one call open at a time. Each arrival takes an idle client, or a new one if all are
 //! waiting. So sessions and history checkers see ordinary clients, and about as many as there are calls in
 //! progress.
-use std::time::Duration;
+use std::{fmt, time::Duration};
 
 use synod_protocol::{Time, distribution::exponential};
 
-use crate::config::{ConfigError, parse_duration};
+use crate::config::{ConfigError, format_time, parse_duration};
 use crate::draw::{Draws, Site, nanos};
-
-/// The syntax of a rate, for error messages.
-pub(crate) const SYNTAX: &str =
-    "calls a second from 1 to 100000, or \"40 then 80 at 10s then 40 at 15s\" with ascending times, or none";
 
 const MAX_PER_SECOND: u32 = 100_000;
 
@@ -20,10 +16,27 @@ const MAX_PER_SECOND: u32 = 100_000;
 const MAX_CALLS: u32 = 1_000_000;
 
 /// The calls a second from each time on. The times ascend, and the first is zero.
-#[derive(Clone, Debug)]
-pub(crate) struct Rate(Vec<(Time, u32)>);
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rate(Vec<(Time, u32)>);
+
+/// Formats the rate as the setting `client.rate` spells it.
+impl fmt::Display for Rate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (from, rate) in &self.0 {
+            if *from == Time::ZERO {
+                write!(f, "{rate}")?;
+            } else {
+                write!(f, " then {rate} at {}", format_time(Duration::from_nanos(from.0)))?;
+            }
+        }
+        Ok(())
+    }
+}
 
 impl Rate {
+    /// The syntax of a rate, for error messages.
+    pub(crate) const SYNTAX: &str = "calls a second from 1 to 100000, or \"40 then 80 at 10s then 40 at 15s\" with ascending times, or none";
+
     /// Reads `300`, or `40 then 80 at 10s then 40 at 15s`.
     pub(crate) fn parse(text: &str) -> Option<Rate> {
         let mut stages: Vec<(Time, u32)> = Vec::new();

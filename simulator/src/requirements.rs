@@ -9,7 +9,7 @@ use std::time::Duration;
 use synod_protocol::verdicts::{Verdict, Verdicts};
 use synod_protocol::{NodeId, Time, Violation};
 
-use crate::config::{ExtraSettings, names::MAX_OUTAGE};
+use crate::config::Require;
 use crate::engine::Engine;
 use crate::phase::Phase;
 
@@ -32,8 +32,7 @@ pub(crate) struct Requirements {
 
 impl Requirements {
     /// Returns `None` if the run requires nothing.
-    pub(crate) fn of(extra: &ExtraSettings) -> Option<Requirements> {
-        let ExtraSettings { max_outage, stable_leader, .. } = *extra;
+    pub(crate) fn of(Require { max_outage, stable_leader }: Require) -> Option<Requirements> {
         let requirements =
             Requirements { max_outage, stable_leader, has_leader: true, apply_from: None, leader: None };
         (max_outage.is_some() || stable_leader).then_some(requirements)
@@ -81,7 +80,7 @@ impl Engine<'_> {
             .availability
             .current(self.now)
             .find(|outage| outage.to > outage.from.max(apply_from).after(max))?;
-        Some(Violation::new(AVAILABILITY, format!("{outage}, and {MAX_OUTAGE} is {max:?}")))
+        Some(Violation::new(AVAILABILITY, format!("{outage}, and require.max_outage is {max:?}")))
     }
 
     fn leader_violation(&mut self) -> Option<Violation> {

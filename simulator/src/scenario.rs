@@ -48,11 +48,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, Nodes};
 
-use crate::config::{Override, parse_duration};
-use crate::{Config, ConfigError, ExtraSettings, Fault, Shape};
+use crate::config::{Override, format_time, parse_duration};
+use crate::{Config, ConfigError, Fault, Shape};
 
 mod target;
-pub(crate) use target::Target;
+pub use target::Target;
 
 mod read;
 pub use read::{ScenarioError, Vocabulary};
@@ -224,14 +224,14 @@ impl Scenario {
     /// # Errors
     /// Fails if an action has no possible target, if a rule could fire endlessly at one instant, or if a run
     /// never reaches a moment.
-    pub(crate) fn check(&self, config: &Config, extra: &ExtraSettings) -> Result<(), ConfigError> {
+    pub(crate) fn check(&self, config: &Config) -> Result<(), ConfigError> {
         for (name, value) in self.knobs.iter().filter(|(name, _)| !name.starts_with(NODE_PREFIX)) {
             Config::new(0).set_knob(name, value)?;
         }
         self.check_moments(config.fault_phase())?;
 
         for (rule, number) in self.rules.iter().zip(1..) {
-            rule.check_victims(number, config, extra)?;
+            rule.check_victims(number, config)?;
             rule.check_actions_and_pause()?;
         }
         Ok(())
@@ -260,22 +260,15 @@ impl Scenario {
 
 impl Rule {
     /// Checks that the victims of each action exist and may be hit. `number` counts the rules from 1.
-    fn check_victims(
-        &self,
-        number: usize,
-        config: &Config,
-        extra: &ExtraSettings,
-    ) -> Result<(), ConfigError> {
+    fn check_victims(&self, number: usize, config: &Config) -> Result<(), ConfigError> {
         let mut named = Vec::new();
         for (action, nth) in self.pick.iter().zip(1..) {
             named.push((action, action.who));
             // The setting `target.RULE.ACTION` may replace the action's `who`.
-            let Some(target) = extra.targets.get(&(number, nth)) else { continue };
+            let Some(target) = config.nemesis.targets.get(&(number, nth)) else { continue };
             // A target conflicts with an action that cannot apply to it, as a link does with a crash.
             if let Some(why) = target.conflict(action) {
-                return Err(ConfigError::other(format!(
-                    "rule {number} of the scenario targets {target}: {why}"
-                )));
+                return Err(ConfigError::WrongTarget { rule: number, target: target.clone(), why });
             }
             // Nodes that the target gives by number, such as `n3`, are checked like a `who`. Roles such
             // as `leader` are not.
@@ -342,6 +335,17 @@ impl Moment {
     }
 }
 
+/// Formats the moment as a scenario spells it.
+impl fmt::Display for Moment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Moment::After(time) => f.write_str(&format_time(*time)),
+            // Rounding undoes the error of the division by 100, so that the text gives the same share again.
+            Moment::Share(share) => write!(f, "{}%", (share * 1e12).round() / 1e10),
+        }
+    }
+}
+
 impl Action {
     /// Creates an action on any node, or a partition of any shape.
     pub fn new(does: Fault, lasts: Range<Duration>) -> Action {
@@ -376,7 +380,7 @@ impl fmt::Display for Action {
 
 impl Action {
     /// Describes the action, with `target` in place of its `who` if a setting replaces that.
-    pub(crate) fn describe(&self, target: Option<&str>) -> String {
+    pub(crate) fn describe(&self, target: Option<&Target>) -> String {
         let Action { does, who, lasts, shape, kind } = self;
         let detail = shape.map(Shape::name).or(kind.as_deref());
         let who = match who {
@@ -389,7 +393,7 @@ impl Action {
             Who::Node(id) => &id.to_string(),
         };
 
-        let who = target.unwrap_or(who);
+        let who = target.map_or_else(|| who.to_owned(), Target::to_string);
         match detail {
             Some(detail) => format!("{does} {detail} of {who} for {lasts:?}"),
             None => format!("{does} of {who} for {lasts:?}"),

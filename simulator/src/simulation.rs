@@ -5,7 +5,6 @@
 //! algorithm.
 use synod_protocol::{ClientCall, Message, Node, NodeId, Nodes, Observer, Time};
 
-use crate::assertion::install_hook;
 use crate::availability::ClientOutage;
 use crate::config::{Config, ConfigError};
 use crate::coverage::Tally;
@@ -13,11 +12,12 @@ use crate::deviations::DeviationLog;
 use crate::draw::Draws;
 use crate::engine::{Engine, State};
 use crate::liveness::LivenessPromise;
-use crate::outcome::{FinishedRun, Outcome};
+use crate::outcome::Outcome;
 use crate::queue::QueueKind;
 use crate::scenario::Predicates;
 use crate::slow_links::{LinkUsage, SlowLinks};
 use crate::typed::TypedCluster;
+use synod_protocol_harness::panics::install_hook;
 
 /// Generates the clients' requests.
 pub trait Workload<N: Node> {
@@ -74,20 +74,19 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         observer: O,
         deviation_log: Option<Box<DeviationLog>>,
     ) -> Result<Self, ConfigError> {
-        let extra = config.extra();
-        config.check_with(&extra)?;
-        extra.check_thresholds(N::THRESHOLDS)?;
+        config.check()?;
+        config.check_thresholds(N::THRESHOLDS)?;
 
         // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
         config.nodes = config.nodes_and_twins();
         // This panic hook captures the message of a node's panic, which the run reports as a violation.
         install_hook();
 
-        let cluster = TypedCluster::new(&config, &extra, node, workload, observer);
+        let cluster = TypedCluster::new(&config, node, workload, observer);
         let clock_bound = N::clock_bound(&cluster.config);
         let reconnect_kind = cluster.notice.as_ref().map(Message::kind);
-        let slow_links = SlowLinks::new(&extra, config.nodes, N::KEEP_ALIVES);
-        let mut simulation = Simulation { state: State::new(config, extra, deviation_log, cluster) };
+        let slow_links = SlowLinks::new(&config, N::KEEP_ALIVES);
+        let mut simulation = Simulation { state: State::new(config, deviation_log, cluster) };
         simulation.state.slow_links = slow_links;
         simulation.engine().start(clock_bound, reconnect_kind);
         Ok(simulation)
@@ -97,7 +96,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         &mut self.state
     }
 
-    /// Sets a second version of the node settings, as in a rolling change. [`Config::has_new_values`] says
+    /// Sets a second version of the node settings, as in a rolling change. [`Config::mixed`] says
     /// which boots get it.
     #[doc(hidden)]
     #[must_use]
@@ -231,15 +230,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Runs through all phases, or up to the first violation or the [limit on
     /// steps](Config::reached_step_limit).
-    pub fn run(self) -> Outcome<N> {
-        self.run_to_end().outcome
-    }
-
-    /// Works like [`run`](Simulation::run), and returns all results.
-    #[doc(hidden)]
-    pub fn run_to_end(mut self) -> FinishedRun<N> {
+    pub fn run(mut self) -> Outcome<N> {
         self.engine().run();
-        self.finish()
+        self.outcome()
     }
 
     /// Handles the next event, with everything that follows from it at the same time. Returns `false` when
@@ -290,14 +283,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     /// Ends the run here, and returns its outcome.
-    pub fn outcome(self) -> Outcome<N> {
-        self.finish().outcome
-    }
-
-    /// Works like [`outcome`](Simulation::outcome), and returns all results.
-    #[doc(hidden)]
     #[inline(never)]
-    pub fn finish(mut self) -> FinishedRun<N> {
+    pub fn outcome(mut self) -> Outcome<N> {
         // The engine compares the number of stored message bodies with the packets that are left, to detect a
         // leak.
         let payloads = self.state.cluster.payloads.count();
@@ -310,10 +297,11 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let State { mut stream, liveness, counts, now, cluster, .. } = self.state;
         // The final states of the nodes complete the hash of the steps.
         stream.hash().add(&cluster.observed.nodes.as_slice());
-        let failure = stream.take_failure();
 
-        let outcome = Outcome {
-            violation: failure.as_ref().map(|failure| failure.violation().clone()),
+        Outcome {
+            violation: stream.take_failure(),
+            requirements,
+            link_usage,
             liveness,
             counts,
             idle_rules,
@@ -322,7 +310,6 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             sometimes: Tally::default(),
             trace_hash: stream.hash_so_far(),
             end: now,
-        };
-        FinishedRun { outcome, failure, requirements, link_usage }
+        }
     }
 }

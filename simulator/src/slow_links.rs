@@ -10,17 +10,28 @@ use std::fmt;
 use serde::Serialize;
 use synod_protocol::{NodeId, Time, flow::Limits};
 
+use crate::Config;
 use crate::cluster::Packet;
-use crate::config::ExtraSettings;
 use crate::engine::{Engine, Event, node_index};
 use crate::network::Delivery;
 
-/// The value of the setting.
+/// The speed of slow links: the setting `network.slow_links`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LinkSpeed {
-    bytes_per_second: u64,
+pub struct LinkSpeed {
+    /// The speed in each direction, which must be above 0.
+    pub bytes_per_second: u64,
     /// Only the links to this node are slow. `None`: all are.
-    pub(crate) to: Option<NodeId>,
+    pub to: Option<NodeId>,
+}
+
+/// Formats the speed as its setting spells it.
+impl fmt::Display for LinkSpeed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.to {
+            Some(node) => write!(f, "{} to {node}", self.bytes_per_second),
+            None => write!(f, "{}", self.bytes_per_second),
+        }
+    }
 }
 
 impl LinkSpeed {
@@ -76,15 +87,11 @@ impl Link {
 }
 
 impl SlowLinks {
-    pub(crate) fn new(
-        extra: &ExtraSettings,
-        nodes: u32,
-        keep_alives: &'static [&'static str],
-    ) -> Option<Box<Self>> {
-        let piece_bytes = extra.value_bytes.map_or(Limits::PIECE_BYTES, |bytes| bytes / 16);
-        let nodes = nodes as usize;
+    pub(crate) fn new(config: &Config, keep_alives: &'static [&'static str]) -> Option<Box<Self>> {
+        let piece_bytes = config.client.value_bytes.map_or(Limits::PIECE_BYTES, |bytes| bytes / 16);
+        let nodes = config.nodes as usize;
         Some(Box::new(SlowLinks {
-            speed: extra.slow_links?,
+            speed: config.network.slow_links?,
             piece_bytes: piece_bytes.clamp(MIN_PIECE_BYTES, Limits::PIECE_BYTES) as u64,
             keep_alives,
             nodes,

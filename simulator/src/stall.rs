@@ -6,7 +6,7 @@
 //! event from the inbox back to the engine's queue.
 use std::collections::VecDeque;
 
-use synod_protocol::fault::FaultKind;
+use synod_protocol::fault::Fault;
 use synod_protocol::{NodeId, Time};
 
 use crate::cluster::TimerId;
@@ -61,8 +61,8 @@ impl Engine<'_> {
     /// Pauses or slows the node down as its active faults say, or resumes it. A node that is down has nothing
     /// to handle.
     pub(crate) fn update_stall(&mut self, id: NodeId) {
-        let is_paused = self.has_fault(id, FaultKind::Pause);
-        let is_slow = self.has_fault(id, FaultKind::SlowNode);
+        let is_paused = self.has_fault(id, Fault::Pause);
+        let is_slow = self.has_fault(id, Fault::SlowNode);
         if !self.is_up(id) || !is_paused && !is_slow {
             return self.resume(id);
         }

@@ -43,7 +43,7 @@ impl Config {
     pub fn reached_step_limit(&self, counts: &Counts, end: Time) -> bool {
         // A Byzantine node that runs as two copies counts twice.
         let nodes = self.nodes_and_twins();
-        StepLimit::new(self.extra().max_steps, nodes).is_exceeded(counts.steps, counts, end)
+        StepLimit::new(self.max_steps, nodes).is_exceeded(counts.steps, counts, end)
     }
 }
 

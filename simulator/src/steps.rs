@@ -11,11 +11,11 @@ use std::time::Duration;
 use synod_protocol::{Caller, Loss, NodeId, Time};
 
 use crate::cluster::{Cluster, Effect, Input, Packet, Payload, StepContext, TimerId};
-use crate::compat::DrawId;
 use crate::crashes::{CrashDraw, CrashPoint};
 use crate::draw::{DrawRange, Draws, Site};
 use crate::engine::{Engine, Event, node_index};
 use crate::server::{Output, Receiver};
+use crate::stored::DrawId;
 
 /// The ids of timers are not freed while there are fewer than this.
 pub(crate) const MIN_TIMER_LIMIT: u32 = 256;
@@ -113,7 +113,7 @@ impl<'a> Engine<'a> {
         let incarnation = server.incarnation;
         server.choice_seed = Draws::new(self.config.seed, Site::Choice, id.0.into(), incarnation).bits();
         // Some runs give a node other settings than its peers, as during a rolling restart.
-        let has_changed_settings = self.extra.mixed.has_new_values(id, incarnation - 1);
+        let has_changed_settings = self.config.mixed.has_new_values(id, incarnation - 1);
         let (cluster, context) = self.context(id, clock);
         let has_panicked = !cluster.boot(context, disk_replacements, has_changed_settings);
         if has_panicked {

@@ -3,8 +3,10 @@
 //! algorithm.
 use std::hash::Hash;
 
+use std::borrow::Cow;
+
 use synod_protocol::{
-    Caller, Choice, Loss, Node, PacketId, Place, StepKind, Time, failure::Failure, fault::FaultEvent,
+    Caller, Choice, Loss, Node, PacketId, Place, StepKind, Time, Violation, fault::FaultEvent,
 };
 
 use crate::hash::TraceHash;
@@ -16,7 +18,7 @@ pub(crate) struct StepStream {
     /// At which step the state of a node is hashed next, and how often one was.
     next_state_hash_at: u64,
     states_hashed: usize,
-    failure: Option<Failure>,
+    failure: Option<Violation>,
 }
 
 /// The minimum number of steps between two hashed states. The interval grows with the state, so that hashing
@@ -72,11 +74,6 @@ pub(crate) enum UntypedStep<'a> {
 
 impl<'a> UntypedStep<'a> {
     #[inline]
-    pub(crate) fn fault_event(self) -> Option<&'a FaultEvent> {
-        if let UntypedStep::Fault { event, .. } = self { Some(event) } else { None }
-    }
-
-    #[inline]
     pub(crate) fn to_step_kind<N: Node>(self) -> StepKind<'a, N> {
         match self {
             UntypedStep::Sent { packet, to, cause, effect } => StepKind::Sent { packet, to, cause, effect },
@@ -87,7 +84,9 @@ impl<'a> UntypedStep<'a> {
             UntypedStep::Ended { why } => StepKind::Ended { why: why.into() },
             UntypedStep::Wiped => StepKind::Wiped,
             UntypedStep::GaveUp { caller } => StepKind::GaveUp { caller },
-            UntypedStep::Fault { text, .. } => StepKind::Fault { what: text.into() },
+            UntypedStep::Fault { event, text } => {
+                StepKind::Fault { what: text.into(), event: Cow::Borrowed(event) }
+            }
             UntypedStep::Chose { choices } => StepKind::Chose { choices: choices.into() },
         }
     }
@@ -146,8 +145,8 @@ impl StepStream {
 
     /// Ends the run in this violation, unless it already has one.
     #[cold]
-    pub(crate) fn fail(&mut self, failure: impl Into<Failure>) {
-        self.failure.get_or_insert(failure.into());
+    pub(crate) fn fail(&mut self, failure: Violation) {
+        self.failure.get_or_insert(failure);
     }
 
     #[inline]
@@ -155,7 +154,7 @@ impl StepStream {
         self.failure.is_some()
     }
 
-    pub(crate) fn take_failure(&mut self) -> Option<Failure> {
+    pub(crate) fn take_failure(&mut self) -> Option<Violation> {
         self.failure.take()
     }
 

@@ -3,10 +3,10 @@
 //! A node's outputs (messages and replies) wait until the records written before them are fsynced.
 use synod_protocol::{NodeId, Place, Time};
 
-use crate::compat::DrawId;
 use crate::crashes::CrashDraw;
 use crate::engine::{Engine, Event, node_index};
 use crate::server::Disk;
+use crate::stored::DrawId;
 use crate::stream::UntypedStep;
 
 impl Engine<'_> {

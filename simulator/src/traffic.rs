@@ -11,11 +11,11 @@ use synod_protocol::{NodeId, Time};
 
 use crate::Fault;
 use crate::cluster::{Cluster, Packet, Payload};
-use crate::compat::{DrawId, Route};
 use crate::config::{Config, Network, Priorities};
 use crate::draw::{DrawKey, DrawRange, Site};
 use crate::engine::{Engine, Event};
 use crate::network::Delivery;
+use crate::stored::{DrawId, Route};
 
 #[derive(Clone)]
 pub(crate) struct Traffic {
@@ -204,7 +204,7 @@ impl PriorityPool {
     fn new(config: &Config) -> Option<Self> {
         let priorities = config.network.priorities.as_ref()?;
         // Deliveries by priority take no time on a link, so they would bypass a slow one.
-        if config.extra().slow_links.is_some() {
+        if config.network.slow_links.is_some() {
             return None;
         }
 

@@ -10,19 +10,20 @@ use std::mem::ManuallyDrop;
 
 use synod_protocol::{
     self as protocol, Answer, Caller, ClientCall, ClientId, Effects, Message, Node, NodeId, Nodes, Observer,
-    PacketId, Place, Step, StepKind, Time, Violation, failure::Failure, fault::FaultEvent,
+    PacketId, Place, Step, StepKind, Time, Violation,
 };
 use synod_runtime_log::codec;
 
-use crate::assertion::{catch_node_panic, describe_input};
+use crate::assertion::{describe_input, panic_violation};
 use crate::cluster::{Cluster, Effect, Input, Packet, Payload, ReadBack, Response, StepContext, TimerId};
-use crate::config::{Config, ExtraSettings};
+use crate::config::Config;
 use crate::draw::Draws;
 use crate::engine::node_index;
 use crate::scenario::Predicates;
 use crate::simulation::{Disagreement, Workload};
 use crate::store::{ByteStore, Damage};
 use crate::stream::{StepStream, UntypedStep};
+use synod_protocol_harness::panics::catch_node_panic;
 
 mod payloads;
 mod records;
@@ -95,7 +96,7 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
     /// Passes a step to the observer. The caller has already added it to the trace hash. After a violation
     /// this does nothing, because the run ends there.
     #[inline]
-    fn notify(&mut self, stream: &mut StepStream, step: &Step<'_, N>, fault_event: Option<&FaultEvent>) {
+    fn notify(&mut self, stream: &mut StepStream, step: &Step<'_, N>) {
         if stream.has_failed() {
             return;
         }
@@ -103,7 +104,7 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
         if let Some(index) = stream.advance(self.nodes.len()) {
             stream.hash_state(&self.nodes.get(index));
         }
-        let nodes = Nodes::new(&self.nodes).with_liars(self.liars).with_fault_event(fault_event);
+        let nodes = Nodes::new(&self.nodes).with_liars(self.liars);
         if let Err(violation) = self.observer.observe(step, nodes) {
             stream.fail(violation);
         }
@@ -123,18 +124,12 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
         // Everything in the step is borrowed, so there is nothing to drop. Checking that at run time would
         // take time in each step.
         let step = ManuallyDrop::new(Step { number: stream.number(), at, place, what: what.to_step_kind() });
-        self.notify(stream, &step, what.fault_event());
+        self.notify(stream, &step);
     }
 }
 
 impl<N: Node, W, O> TypedCluster<N, W, O> {
-    pub(crate) fn new(
-        run: &Config,
-        extra: &ExtraSettings,
-        config: N::Config,
-        workload: W,
-        observer: O,
-    ) -> Self {
+    pub(crate) fn new(run: &Config, config: N::Config, workload: W, observer: O) -> Self {
         let mut nodes = Vec::new();
         let mut records = Vec::new();
         for _ in 0..run.nodes {
@@ -145,7 +140,7 @@ impl<N: Node, W, O> TypedCluster<N, W, O> {
         let mut effects = Effects::default();
         effects.set_liars(&run.liars.plan);
         // A run may override the algorithm's size thresholds, which nodes read through their effects.
-        effects.set_thresholds(extra.thresholds.clone());
+        effects.set_thresholds(run.thresholds.clone().into_iter().collect());
 
         TypedCluster {
             notice: N::reconnected(&config),
@@ -223,9 +218,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
 
         let view = match view {
             Ok(view) => view,
-            Err(panic_message) => {
+            Err(panic) => {
                 let input = describe_input(&self.observed.observer, input);
-                context.stream.fail(Failure::panic(id, Some(at), Some(&input), &panic_message));
+                context.stream.fail(panic_violation(id, at, Some(&input), panic));
                 return None;
             }
         };
@@ -243,7 +238,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let input = Cow::Borrowed(input);
         let effects = Cow::Borrowed(effects);
         let what = StepKind::Handled { clock, packet: packet_id, input, effects, view };
-        self.observed.notify(context.stream, &Step { number, at, place: Place::Node(id), what }, None);
+        self.observed.notify(context.stream, &Step { number, at, place: Place::Node(id), what });
 
         if let Some(packet) = packet {
             self.payloads.free(packet.payload);
@@ -288,8 +283,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         }
         match booted {
             Ok(booted) => self.booted = Some(booted),
-            Err(panic_message) => {
-                context.stream.fail(Failure::panic(id, Some(context.now), None, &panic_message));
+            Err(panic) => {
+                context.stream.fail(panic_violation(id, context.now, None, panic));
             }
         }
         self.booted.is_some()
@@ -316,7 +311,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
             // The observer gets the state that results from all records on the disk.
             durable: Some(disk.apply_remaining()),
         };
-        self.observed.notify(stream, &Step { number, at, place: Place::Node(id), what }, None);
+        self.observed.notify(stream, &Step { number, at, place: Place::Node(id), what });
         self.take_effects();
         number
     }
@@ -461,7 +456,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         }
         let what = StepKind::Called { packet: id, caller, request: Cow::Borrowed(request) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
-        self.observed.notify(stream, &ManuallyDrop::new(step), None);
+        self.observed.notify(stream, &ManuallyDrop::new(step));
 
         let payload = self.payloads.insert(Content::Input(protocol::Input::Request(caller, request.clone())));
         Packet { id, payload }
@@ -482,7 +477,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         }
         let what = StepKind::Returned { packet: packet.id, caller, answer: Cow::Borrowed(answer) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
-        self.observed.notify(stream, &ManuallyDrop::new(step), None);
+        self.observed.notify(stream, &ManuallyDrop::new(step));
 
         let answer = match answer {
             Answer::Done(response) => {

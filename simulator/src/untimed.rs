@@ -54,7 +54,7 @@ mod interactive;
 mod erased;
 mod seeds;
 mod walk_options;
-pub use walk_options::{WalkOptions, random_walk, random_walk_repeating};
+pub use walk_options::{WalkOptions, random_walk};
 
 mod walk;
 #[doc(hidden)]
@@ -78,7 +78,7 @@ pub use liveness_phase::{LivenessCheck, run_fault_free};
 
 // These modules shrink a failing list of actions.
 mod judge;
-pub use judge::{Counterexample, Judge, is_same, play};
+pub use judge::{Counterexample, Judge, play};
 
 mod minimise;
 pub use minimise::{Minimised, minimise};
@@ -86,7 +86,6 @@ pub use minimise::{Minimised, minimise};
 mod interning;
 mod runner;
 mod shrinker;
-pub(crate) mod removal;
 mod rounds;
 mod consequences;
 mod timeouts;

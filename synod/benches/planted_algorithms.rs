@@ -2,7 +2,8 @@
 //! `planted_algorithms ALGORITHM BUG FROM..TO FOLDER [NAME=VALUE]…`. Exit code 1 means a violation.
 use std::{env, process::ExitCode, time::Duration};
 
-use synod::{Sweep, sweep::plan::Seeds, testing::Test};
+use synod::Sweep;
+use synod_lab::{sweep::plan::Seeds, testing::Test};
 
 #[allow(dead_code, unused_imports, reason = "only the tests need the scripts and some of the names")]
 #[path = "../tests/slow/planted/mod.rs"]

@@ -8,8 +8,6 @@
 //! | `raft`, `paxos`, `chain` | `Raft<M>`, `MultiPaxos<M>` and `Chain<M>`, for [`Sweep`](crate::Sweep) and [`model_check`] |
 //! | `program` | `main`, with the subcommands of `synod`, such as the debugger |
 //! | `nodes` | the subcommands of real nodes, `Client`, `EmbeddedNode` and its `ReplicaHandle` |
-#[doc(hidden)]
-pub use synod_lab::Listing;
 pub use synod_lab::machine::{Command, Invariant, Replication, Workload, listing, model_check};
 pub use synod_lab::protocol::replica::Replica;
 
@@ -20,8 +18,15 @@ pub use synod_paxos_lab::own_machine::MultiPaxos;
 #[cfg(feature = "raft")]
 pub use synod_raft_lab::own_machine::Raft;
 
+/// Runs the subcommands of `synod` for several algorithms, each from [`listing`]. Call it from your `main`.
 #[cfg(feature = "program")]
-pub use synod_cli::main_of;
+pub fn main_of(entries: &[crate::Entry]) -> std::process::ExitCode {
+    // A node starts a tokio runtime, which it cannot do on the thread of an async `main`.
+    let entries = entries.to_vec();
+    let thread = std::thread::Builder::new().name("main".into()).stack_size(8 << 20);
+    let thread = thread.spawn(move || crate::main(&entries)).expect("a thread can be started");
+    thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
 
 /// Runs the subcommands of `synod` for this algorithm. Call it from your `main`.
 #[cfg(feature = "program")]

@@ -35,7 +35,7 @@ pub struct RecordedSpans {
 pub fn record_spans<A: Simulated>(seed: u64) -> RecordedSpans {
     let subject = &const { Subject::of::<A>() };
     let config = draw(subject, seed, A::FAULTS, &Overrides::default());
-    let node_config = (subject.node)(&config);
+    let node_config = (subject.default_node_settings)(&config);
 
     let mut recording = Recording::<A::Node>::default();
     let outcome = match simulate::<A>(&config, node_config_from_json::<A>(&node_config), &mut recording) {

@@ -148,7 +148,7 @@ impl Script<'_> {
         let text = format!("name = \"script\"\nheal_at = \"99%\"\n{rules}");
         let scenario = scenario::<Yours>(&text).map_err(|error| error.to_string())?;
         let safety = Duration::from_secs(self.end);
-        let liveness = LivenessGoal { operations: 0, within: safety };
+        let liveness = LivenessGoal::new(0, safety);
         let mut run =
             Config { nodes, clients: 4, operations: u64::MAX, safety, liveness, ..Config::new(seed) };
         run.client.think = match &self.think {

@@ -10,7 +10,7 @@
 use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_protocol::{
-    Input, Message as _, Node, NodeId, Nodes, PacketId, Place, Step, StepKind, Time, fault::FaultEvent,
+    Input, Message as _, Node, NodeId, PacketId, Place, Step, StepKind, Time, fault::FaultEvent,
 };
 use thiserror::Error;
 
@@ -139,18 +139,6 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// # Errors
     /// The step is inconsistent with the earlier ones.
     pub fn step(&mut self, step: &Step<'_, N>) -> Result<(), BuildSpansError> {
-        self.step_with_fault(step, step.fault_event(Nodes::new(&[])).as_deref())
-    }
-
-    /// Adds the next step with its [fault event](Step::fault_event), if it has one.
-    ///
-    /// # Errors
-    /// The step is inconsistent with the earlier ones.
-    pub fn step_with_fault(
-        &mut self,
-        step: &Step<'_, N>,
-        event: Option<&FaultEvent>,
-    ) -> Result<(), BuildSpansError> {
         self.number = step.number;
         self.now = step.at;
         // The narrator may keep state, so it sees each step before it is asked about that step.
@@ -208,20 +196,20 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             StepKind::Called { packet, caller, request } => self.on_called(*packet, *caller, request),
             StepKind::Returned { packet, caller, answer } => self.on_returned(*packet, *caller, answer)?,
             StepKind::GaveUp { caller } => self.on_gave_up(*caller),
-            StepKind::Fault { what } => {
+            StepKind::Fault { what, event } => {
                 let faults = self.find_or_begin_trace(TraceKey::plain(RootOwner::Network, "faults"));
                 self.add_root_event(faults, "fault", fault_attributes(what, event));
                 self.summary_input.record_fault(self.now, what);
             }
         }
 
-        self.record_for_summaries(step, event, narration);
+        self.record_for_summaries(step, narration);
         Ok(())
     }
 
     /// Passes on a step, with or without a span, to the summaries that are built from all steps.
-    fn record_for_summaries(&mut self, step: &Step<'_, N>, fault: Option<&FaultEvent>, narration: Narration) {
-        self.summary_input.elections.record(step, fault, &self.narrator, narration);
+    fn record_for_summaries(&mut self, step: &Step<'_, N>, narration: Narration) {
+        self.summary_input.elections.record(step, step.what.fault_event(), &self.narrator, narration);
         self.narrator.watch_run(step, !self.is_skipping);
     }
 
@@ -317,11 +305,11 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
 pub(crate) const CLIENTS: &str = "clients";
 
 /// Users search spans by these attributes, so the text is the stable one of the step.
-fn fault_attributes(text: &str, event: Option<&FaultEvent>) -> Vec<Attribute> {
+fn fault_attributes(text: &str, event: &FaultEvent) -> Vec<Attribute> {
     let mut attributes = vec![Attribute::new(key::FAULT, text.to_owned())];
-    if let Some(fault) = event.and_then(FaultEvent::fault) {
+    if let Some(fault) = event.fault() {
         attributes.push(Attribute::new(key::FAULT_KIND, fault.kind.name()));
-        attributes.push(Attribute::new(key::FAULT_ACTIVE, matches!(event, Some(FaultEvent::Began(_)))));
+        attributes.push(Attribute::new(key::FAULT_ACTIVE, matches!(event, FaultEvent::Began(_))));
     }
     attributes
 }

@@ -49,7 +49,12 @@ use std::{
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
-use synod_protocol::{Node, NodeId, Nodes, Step, Time, compat, fault::FaultEvent, liars::Liars};
+use synod_protocol::{
+    Node, NodeId, Nodes, Step, StepKind, Time,
+    fault::FaultEvent,
+    liars::Liars,
+    stored::{self, Members},
+};
 use thiserror::Error;
 
 /// The version of the format. A reader rejects any other.
@@ -205,13 +210,9 @@ const FAULT_EVENT: &str = r#","fault_event":"#;
 /// # Errors
 /// Fails if a value of the algorithm has no JSON form.
 #[doc(hidden)]
-pub fn append_step<N: Node>(
-    out: &mut Vec<u8>,
-    step: &Step<'_, N>,
-    event: Option<&FaultEvent>,
-) -> serde_json::Result<()> {
+pub fn append_step<N: Node>(out: &mut Vec<u8>, step: &Step<'_, N>) -> serde_json::Result<()> {
     serde_json::to_writer(&mut *out, step)?;
-    end_line(out, event)
+    end_line(out, step.what.fault_event())
 }
 
 /// Adds the event to the JSON object at the end of `out`. A wrapper with `serde(flatten)` would compile each
@@ -254,18 +255,9 @@ impl<W: Write> Writer<W> {
         Ok(writer)
     }
 
-    /// Writes a step. A fault gets only its text; see [`step_with_fault`](Writer::step_with_fault).
+    /// Writes a step.
     pub fn step<N: Node>(&mut self, step: &Step<'_, N>) -> Result<(), TraceFileError> {
-        self.step_with_fault(step, None)
-    }
-
-    /// Writes a step with its [fault event](Step::fault_event), if it has one.
-    pub fn step_with_fault<N: Node>(
-        &mut self,
-        step: &Step<'_, N>,
-        event: Option<&FaultEvent>,
-    ) -> Result<(), TraceFileError> {
-        self.line_with(step, event)
+        self.line_with(step, step.what.fault_event())
     }
 
     /// Records that the file omits the next `steps` steps of the run.
@@ -273,21 +265,9 @@ impl<W: Write> Writer<W> {
         self.line(&serde_json::json!({ "left_out": steps }))
     }
 
-    /// Does the same, and adds the state of nodes and faults after these steps. Without that, a reader would
-    /// take a node that has crashed meanwhile for one that still leads.
+    /// Does the same, and adds the state of the nodes after these steps, and the faults among them. Without that,
+    /// a reader would take a node that has crashed meanwhile for one that still leads.
     pub fn leave_out_until<N: Node>(
-        &mut self,
-        steps: u64,
-        nodes: Nodes<'_, N>,
-        faults: &[String],
-    ) -> Result<(), TraceFileError> {
-        let up = nodes.iter().map(|(id, node)| (id, node.view())).collect();
-        self.line(&LeftOut { left_out: steps, up, faults, fault_events: &[], fault_times: &[] })
-    }
-
-    /// Does the same as [`leave_out_until`](Writer::leave_out_until), and stores the faults as events with
-    /// their times too.
-    pub fn leave_out_with_faults<N: Node>(
         &mut self,
         steps: u64,
         nodes: Nodes<'_, N>,
@@ -295,7 +275,7 @@ impl<W: Write> Writer<W> {
     ) -> Result<(), TraceFileError> {
         let up = nodes.iter().map(|(id, node)| (id, node.view())).collect();
         let (fault_times, fault_events): (Vec<_>, Vec<_>) = events.iter().cloned().unzip();
-        let faults: Vec<String> = fault_events.iter().map(compat::fault_text).collect();
+        let faults: Vec<String> = fault_events.iter().map(stored::fault_text).collect();
         self.line(&LeftOut {
             left_out: steps,
             up,
@@ -375,7 +355,8 @@ impl<R: BufRead> Reader<R> {
 
     /// Returns an iterator over the steps, which ends after the first error.
     pub fn steps<N: Node>(self) -> Steps<R, N> {
-        Steps { values: self.values(), node: PhantomData }
+        let members = Members { count: self.header.nodes, byzantine: self.header.liars.bits(), names: &[] };
+        Steps { members, values: self.values(), node: PhantomData }
     }
 
     /// Returns the steps as untyped JSON, for callers that need only part of each.
@@ -393,14 +374,29 @@ struct Schema {
 #[derive(Debug)]
 pub struct Steps<R, N> {
     values: Values<R>,
+    members: Members<'static>,
     node: PhantomData<fn() -> N>,
+}
+
+impl<R: BufRead, N: Node> Steps<R, N> {
+    fn typed(&self, mut line: Value) -> Result<Step<'static, N>, TraceFileError> {
+        let stored_event = line.get_mut("fault_event").map(Value::take);
+        let mut step: Step<'static, N> = self.values.typed(line)?;
+
+        // An older trace has only the label of a fault, which leaves out facts that the header knows.
+        if let StepKind::Fault { what, event } = &mut step.what {
+            let stored_event = stored_event.and_then(|json| serde_json::from_value(json).ok());
+            *event.to_mut() = stored_event.unwrap_or_else(|| stored::parse_fault(what, self.members));
+        }
+        Ok(step)
+    }
 }
 
 impl<R: BufRead, N: Node> Iterator for Steps<R, N> {
     type Item = Result<Step<'static, N>, TraceFileError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let step = self.values.next()?.and_then(|value| self.values.typed(value));
+        let step = self.values.next()?.and_then(|line| self.typed(line));
         self.values.done |= step.is_err();
         Some(step)
     }

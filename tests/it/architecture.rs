@@ -91,6 +91,7 @@ const RULES: &[Rule] = &[
         &[],
         "it judges histories of any store, also of those that were not made here",
     ),
+    rule("protocol-harness", &[], &[], "every harness may use it, so it knows none"),
     rule("vector-clock", &[], SERDE, "clocks are plain values"),
     rule("quorum-hashing", &["protocol"], SERDE, "it has plain functions, with the hash of `protocol`"),
     rule("rpc-policies", &["protocol"], SERDE, "policies are plain values, with the time of `protocol`"),
@@ -133,9 +134,14 @@ const RULES: &[Rule] = &[
     ),
     rule("storage", &["runtime-log"], &["thiserror"], "the LSM tree needs only files and frames"),
     // Harnesses.
-    rule("storage-crash", &["runtime-log"], &[], "it tests any storage code, and knows no LSM tree"),
-    rule("simulator", &["protocol", "linearizability", "runtime-log"], ANY, HARNESS),
-    rule("model-check", &["protocol"], ANY, HARNESS),
+    rule(
+        "storage-crash",
+        &["protocol-harness", "runtime-log"],
+        &[],
+        "it tests any storage code, and knows no LSM tree",
+    ),
+    rule("simulator", &["protocol", "protocol-harness", "linearizability", "runtime-log"], ANY, HARNESS),
+    rule("model-check", &["protocol", "protocol-harness"], ANY, HARNESS),
     rule(
         "runtime-driver",
         &["protocol", "runtime-log"],
@@ -162,7 +168,16 @@ const RULES: &[Rule] = &[
     ),
     rule(
         "lab-maelstrom",
-        &["protocol", "lab-programs", "linearizability", "model-check", "telemetry", "film", "cli-shell"],
+        &[
+            "protocol",
+            "protocol-harness",
+            "lab-programs",
+            "linearizability",
+            "model-check",
+            "telemetry",
+            "film",
+            "cli-shell",
+        ],
         ANY,
         "its nodes are other programs, so it builds without any algorithm",
     ),

@@ -1,41 +1,30 @@
-//! The documentation of `synod` sorts items into groups by hand. These tests notice an item that was added
-//! and not sorted.
+//! The exports of `synod` and the overview of `Simulated` are written by hand. These tests keep them complete.
+use synod_lab::ALGORITHMS;
 
-/// These items stay reachable, and the documentation of `synod` leaves them out on purpose.
-const INTERNAL: &[&str] = &[
-    "CAN_BE_CLONED",
-    "TICK_AND_FLUSH",
-    "__serde",
-    "again",
-    "commands",
-    "context",
-    "hot",
-    "kv",
-    "lecture",
-    "Listing",
-    "memory",
-    "node_knobs",
-    "protocol",
-    "styles",
-    "testing",
-    "timeline",
-];
+/// Only the adapters of libraries set these members, so the overview leaves them out.
+const INTERNAL: &[&str] = &["CAN_BE_CLONED", "TICK_AND_FLUSH"];
 
 #[test]
-fn every_item_of_the_lab_is_in_a_group() {
-    let lab = code(include_str!("../../lab/core/src/lib.rs"));
+fn synod_lists_its_exports() {
+    for source in [
+        include_str!("../../synod/src/lib.rs"),
+        include_str!("../../synod/src/machine.rs"),
+        include_str!("../../synod/src/node.rs"),
+    ] {
+        assert!(!code(source).contains('*'), "name each item, because a glob exports what nobody chose");
+    }
+}
+
+#[test]
+fn a_generated_test_can_name_each_algorithm() {
     let synod = code(include_str!("../../synod/src/lib.rs"));
-    let items = lab
-        .split("\npub ")
-        .skip(1)
-        .filter_map(|item| item.split([';', '\n']).next().zip(item.split(';').next()));
-    let names =
-        items.flat_map(|(line, item)| last_segments(if line.starts_with("mod ") { line } else { item }));
-    let names: Vec<_> = names.filter(|name| !INTERNAL.contains(name)).collect();
-    assert!(names.contains(&"Simulated") && names.contains(&"film"), "{names:?}");
-    let shown: Vec<_> = synod.split(|c| !is_in_word(c)).collect();
-    let missing: Vec<_> = names.into_iter().filter(|name| !shown.contains(name)).collect();
-    assert!(missing.is_empty(), "add {missing:?} to a module of synod/src/lib.rs, or to INTERNAL");
+    let (_, modules) = synod.split_once("pub use synod_lab::algorithms::{").expect("it lists the modules");
+    let modules: Vec<_> = modules.split('}').next().unwrap_or_default().split(',').map(str::trim).collect();
+
+    for entry in ALGORITHMS {
+        let module = (entry.subject.type_path)().split("::").nth(1).expect("the type is in a module");
+        assert!(modules.contains(&module), "add `{module}` to the algorithms in synod/src/lib.rs");
+    }
 }
 
 #[test]
@@ -50,12 +39,6 @@ fn every_member_of_simulated_is_in_its_overview() {
     let is_listed = |name: &&str| INTERNAL.contains(name) || overview.contains(&format!("(Self::{name})"));
     let missing: Vec<_> = names.into_iter().filter(|name| !is_listed(name)).collect();
     assert!(missing.is_empty(), "add {missing:?} to the table above the trait");
-}
-
-/// Returns the names that a `mod` or `use` item declares: the last word of each of its paths.
-fn last_segments(item: &str) -> impl Iterator<Item = &str> {
-    let paths = item.split(',').filter(|path| !path.contains('*'));
-    paths.filter_map(|path| path.rsplit(|c| !is_in_word(c)).find(|word| !word.is_empty()))
 }
 
 fn code(source: &str) -> String {

@@ -123,6 +123,6 @@ fn find<'a>(files: &'a [File], name: &str) -> Option<(&'a str, &'a str)> {
         })?;
     let folder =
         between(text("lab/Cargo.toml")?, &format!("\n{} = {{ path = \"../", lab.replace('_', "-")), "\"")?;
-    let listing = text(&format!("{folder}/src/lib.rs"))?.split_once(&format!(" {listing}: Listing"))?.1;
+    let listing = text(&format!("{folder}/src/lib.rs"))?.split_once(&format!(" {listing}: Entry"))?.1;
     Some((folder, between(listing, "Entry::of::<", ">(")?))
 }

@@ -9,13 +9,12 @@ use synod_lab::{
     explore::{Explored, Options, explore},
     raft::Raft,
 };
-use synod_model_check::{Engine, Limits};
-use synod_simulator::untimed::is_same;
+use synod_model_check::Engine;
 use synod_tests::wrong::{Doomed, Forgetful};
 
 fn options(scope: Option<&str>, engine: Engine) -> Options {
     let scope = scope.map(str::to_owned);
-    Options { scope, nodes: None, budget: None, engine, threads: 1, limits: Limits::default(), show: None }
+    Options { scope, engine, ..Options::default() }
 }
 
 /// Checks that the counterexample replays to the same violation.
@@ -28,7 +27,7 @@ fn is_found<A: Explored>(property: &str, engine: Engine) {
     assert!(counterexample.len() <= 15, "{} actions", counterexample.len());
     assert!(check_replay::<A>(&counterexample.text(&subject)).is_err());
     let replayed = (subject.replay)(counterexample, Until::default()).expect("it can be played");
-    assert!(is_same(&replayed.violation.expect("it is violated"), &counterexample.violation));
+    assert!(replayed.violation.expect("it is violated").is_same(&counterexample.violation));
 }
 
 #[test]

@@ -21,7 +21,6 @@ use synod_lab::{
     walk,
 };
 use synod_protocol::NodeId;
-use synod_simulator::untimed::is_same;
 use synod_tests::wrong::{Doomed, Forgetful, Lazy, Punctual};
 
 /// Returns the first violation of some seeds, on this many threads.
@@ -52,7 +51,7 @@ fn replay<A: Simulated>(found: &Counterexample, row: Option<usize>, state: u32) 
 
 /// Returns whether the replay ends in the original violation.
 fn has_same_violation(found: &Counterexample, replayed: &Replayed) -> bool {
-    replayed.violation.as_ref().is_some_and(|violation| is_same(violation, &found.violation))
+    replayed.violation.as_ref().is_some_and(|violation| violation.is_same(&found.violation))
 }
 
 /// Returns the contents of the report's file with this suffix.

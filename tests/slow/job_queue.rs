@@ -5,7 +5,7 @@
 use std::{collections::VecDeque, time::Duration};
 
 use serde::{Deserialize, Serialize};
-use synod::{
+use synod_lab::{
     ClientCall, DataType, Draws, Fault, Invariants, Op, Operation, Promise, Simulated, Tolerance,
     protocol::{Algorithm, ClientId, NodeId, StateMachine},
 };

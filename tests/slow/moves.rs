@@ -21,7 +21,7 @@ fn run(seed: u64, spared: &BTreeSet<NodeId>) -> (Vec<Action<RaftNode>>, usize, T
     let mut world = UntimedCluster::new(3, Raft::config(3), observer);
     let moves =
         WalkOptions { clients: 3, spared, request: &Raft::request, is_favourite: &Raft::is_fault_target };
-    let actions = random_walk(&mut world, seed, &moves);
+    let actions = random_walk(&mut world, seed, &moves, None);
     let answered = world.calls().iter().filter(|call| call.returned.is_some()).count();
     drop(world);
     (actions, answered, counting.into_inner().tally)
@@ -58,9 +58,10 @@ fn a_spared_node_never_goes_down() {
 fn a_state_that_leads_nowhere_is_found_and_reported() {
     let subject = Subject::of::<Lazy>();
     let config = |seed| Config { nodes: 3, ..Config::new(seed) };
-    let seed =
-        (0..500).find(|seed| (subject.moves)(&config(*seed)).is_some()).expect("a run without a leader");
-    let found = (subject.shrink_moves)(&config(seed)).expect("it is found again").counterexample;
+    let seed = (0..500)
+        .find(|seed| (subject.untimed_runs)(&config(*seed), &mut |_| true).is_some())
+        .expect("a run without a leader");
+    let found = (subject.shrink_untimed_runs)(&config(seed)).expect("it is found again").counterexample;
     assert_eq!(found.violation.property, "Liveness");
     assert!(found.actions().len() <= 1, "it takes nothing to have no leader: {:?}", found.actions());
     let replayed = (subject.replay)(&found, Until::default()).expect("it can be played");

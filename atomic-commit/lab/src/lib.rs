@@ -10,33 +10,26 @@ pub mod own_resource;
 use atomic_commit::Commit;
 
 /// The algorithm that `synod run 2pc` runs.
-pub const TWO_PHASE: Listing = Listing {
+pub const TWO_PHASE: Entry = Entry {
     other_names: &["2PC", "two-phase-commit"],
-    ..Listing::of(
-        Entry::of::<Commit<TwoPhase>>(
-            "two-phase commit with presumed abort (Mohan, Lindsay & Obermarck 1986)",
-        )
+    ..Entry::of::<Commit<TwoPhase>>("two-phase commit with presumed abort (Mohan, Lindsay & Obermarck 1986)")
         .with_trace_validation::<Commit<TwoPhase>>()
-        .with_model_checking::<Commit<TwoPhase>>(),
-    )
+        .with_model_checking::<Commit<TwoPhase>>()
 };
 
 /// The algorithm that `synod run 3pc` runs.
-pub const THREE_PHASE: Listing = Listing {
+pub const THREE_PHASE: Entry = Entry {
     other_names: &["3PC", "three-phase-commit"],
-    ..Listing::of(
-        Entry::of::<Commit<ThreePhase>>("three-phase commit, for synchronous networks (Skeen 1981)")
-            .with_trace_validation::<Commit<ThreePhase>>()
-            .with_model_checking::<Commit<ThreePhase>>(),
-    )
+    ..Entry::of::<Commit<ThreePhase>>("three-phase commit, for synchronous networks (Skeen 1981)")
+        .with_trace_validation::<Commit<ThreePhase>>()
+        .with_model_checking::<Commit<ThreePhase>>()
 };
 
 /// The algorithm that `synod run paxos-commit` runs.
-pub const PAXOS_COMMIT: Listing = Listing::of(
+pub const PAXOS_COMMIT: Entry =
     Entry::of::<Commit<PaxosCommit>>("Paxos Commit, which no single crash blocks (Gray & Lamport 2006)")
         .with_trace_validation::<Commit<PaxosCommit>>()
-        .with_model_checking::<Commit<PaxosCommit>>(),
-);
+        .with_model_checking::<Commit<PaxosCommit>>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

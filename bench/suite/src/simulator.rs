@@ -48,6 +48,6 @@ fn idle_raft(lasts: Duration) -> u64 {
 }
 
 fn without_clients(lasts: Duration) -> Config {
-    let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+    let liveness = LivenessGoal::new(0, Duration::ZERO);
     Config { nodes: NODES, clients: 0, safety: lasts, liveness, ..Config::new(1) }
 }

@@ -7,13 +7,11 @@ pub mod broadcast;
 use broadcast::Broadcast;
 
 /// The algorithm that `synod run broadcast` runs.
-pub const BROADCAST: Listing = Listing::of(
-    Entry::of::<Broadcast>(
-        "a message to all: by best effort, reliably, in FIFO or causal order (Hadzilacos & Toueg 1994)",
-    )
-    .with_trace_validation::<Broadcast>()
-    .with_model_checking::<Broadcast>(),
-);
+pub const BROADCAST: Entry = Entry::of::<Broadcast>(
+    "a message to all: by best effort, reliably, in FIFO or causal order (Hadzilacos & Toueg 1994)",
+)
+.with_trace_validation::<Broadcast>()
+.with_model_checking::<Broadcast>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

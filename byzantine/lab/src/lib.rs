@@ -10,19 +10,16 @@ use bracha::Bracha;
 use pbft::Pbft;
 
 /// The algorithm that `synod run bracha` runs.
-pub const BRACHA: Listing = Listing::of(
-    Entry::of::<Bracha>("reliable broadcast among nodes that lie (Bracha 1987)")
-        .with_trace_validation::<Bracha>()
-        .with_model_checking::<Bracha>(),
-);
+pub const BRACHA: Entry = Entry::of::<Bracha>("reliable broadcast among nodes that lie (Bracha 1987)")
+    .with_trace_validation::<Bracha>()
+    .with_model_checking::<Bracha>();
 
 /// The algorithm that `synod run pbft` runs.
-pub const PBFT: Listing = Listing::of(
+pub const PBFT: Entry =
     Entry::of::<Pbft>("a replicated key-value store whose servers may lie (Castro & Liskov 1999)")
         .with_trace_validation::<Pbft>()
         .with_model_checking::<Pbft>()
-        .compared::<Pbft>(),
-);
+        .compared::<Pbft>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

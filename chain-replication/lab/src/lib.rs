@@ -11,29 +11,25 @@ pub mod restore;
 use chain::{Chain, Craq};
 
 /// The algorithm that `synod run chain` runs.
-pub const CHAIN: Listing = Listing {
+pub const CHAIN: Entry = Entry {
     other_names: &["chain-replication"],
     #[cfg(feature = "nodes")]
     restorable: Some(restore::CHAIN),
-    ..Listing::of(
-        Entry::of::<Chain>("updates along a chain, reads at its tail (van Renesse & Schneider 2004)")
-            .with_trace_validation::<Chain>()
-            .compared::<Chain>()
-            .with_model_checking::<Chain>(),
-    )
+    ..Entry::of::<Chain>("updates along a chain, reads at its tail (van Renesse & Schneider 2004)")
+        .with_trace_validation::<Chain>()
+        .compared::<Chain>()
+        .with_model_checking::<Chain>()
 };
 
 /// The algorithm that `synod run craq` runs.
-pub const CRAQ: Listing = Listing {
+pub const CRAQ: Entry = Entry {
     other_names: &["CRAQ"],
     #[cfg(feature = "nodes")]
     restorable: Some(restore::CHAIN),
-    ..Listing::of(
-        Entry::of::<Craq>("a chain with reads at every server (Terrace & Freedman 2009)")
-            .with_trace_validation::<Craq>()
-            .compared::<Craq>()
-            .with_model_checking::<Craq>(),
-    )
+    ..Entry::of::<Craq>("a chain with reads at every server (Terrace & Freedman 2009)")
+        .with_trace_validation::<Craq>()
+        .compared::<Craq>()
+        .with_model_checking::<Craq>()
 };
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -11,15 +11,13 @@ pub mod restore;
 use chain_raft::ChainRaft;
 
 /// The algorithm that `synod run chain-raft` runs.
-pub const CHAIN_RAFT: Listing = Listing {
+pub const CHAIN_RAFT: Entry = Entry {
     #[cfg(feature = "nodes")]
     restorable: Some(restore::CHAIN_RAFT),
-    ..Listing::of(
-        Entry::of::<ChainRaft>(
-            "a chain whose master is a group that runs Raft (van Renesse & Schneider 2004, §3)",
-        )
-        .unexplored(),
+    ..Entry::of::<ChainRaft>(
+        "a chain whose master is a group that runs Raft (van Renesse & Schneider 2004, §3)",
     )
+    .unexplored()
 };
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -81,8 +81,8 @@ impl Session {
     /// # Errors
     /// The size or a setting does not fit the algorithm.
     pub fn new(subject: &'static Subject, nodes: u32, seed: u64, set: &[&str]) -> Result<Session, String> {
-        if !(subject.least_nodes..=MAX_NODES).contains(&nodes) {
-            return Err(format!("{} takes {} to {MAX_NODES} nodes", subject.name, subject.least_nodes));
+        if !(subject.min_nodes..=MAX_NODES).contains(&nodes) {
+            return Err(format!("{} takes {} to {MAX_NODES} nodes", subject.name, subject.min_nodes));
         }
         let mut settings = Settings::new(RunDefaults { nodes, ..RunDefaults::default() });
         settings.faults = Some(Vec::new());
@@ -137,9 +137,8 @@ impl Session {
 
     /// Lists the messages that never arrived before a violation.
     pub(crate) fn missing(&self) -> Vec<Missing> {
-        let missing = || {
-            (self.run.subject.stage)(&self.played(), &AutoSteps::default(), &mut std::io::sink()).0.missing
-        };
+        let missing =
+            || (self.run.subject.play)(&self.played(), &AutoSteps::default(), &mut std::io::sink()).0.missing;
         let mut missing = self.run.cluster.violation().map(|_| missing()).unwrap_or_default();
         // A message that the violating step sent cannot arrive before the violation.
         missing.retain(|message| message.after < self.run.actions.len());

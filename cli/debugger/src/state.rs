@@ -108,7 +108,7 @@ impl Session {
                 _ => "timers that fire before messages arrive",
             });
         // These are the nodes that the algorithm assumes never to crash, such as the master of a chain.
-        let spared = (subject.tolerance)(&Default::default(), self.opened.nodes).spared;
+        let spared = (subject.fault_tolerance)(&Default::default(), self.opened.nodes).spared;
         let nodes = crashed.intersection(&spared).map(|node| format!("a crash of {node}"));
         classes.map(str::to_owned).chain(nodes).collect()
     }

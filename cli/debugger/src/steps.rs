@@ -26,10 +26,10 @@ pub fn until(subject: &Subject, run: &Counterexample, step: u64) -> Result<(Coun
         ));
     }
 
-    if !run.needs_timing() {
+    let Schedule::Timed(config) = run.schedule() else {
         return Ok((truncated(&session, actions_until(subject, run, step)), String::new()));
-    }
-    if matches!(&run.course, Schedule::Timed(config) if config.is_mixed()) {
+    };
+    if config.mixed.is_on() {
         return Err("the nodes of this run differ in their settings, which the debugger cannot do; use `replay --walk`".to_owned());
     }
 
@@ -41,7 +41,7 @@ pub fn until(subject: &Subject, run: &Counterexample, step: u64) -> Result<(Coun
     if step > MAX_STEPS {
         return Err(too_far());
     }
-    let converted = subject.convert_steps(run, step + 1);
+    let converted = (subject.convert_steps)(config, &run.node, step + 1);
     if converted.actions.len() > MAX_ACTIONS {
         return Err(too_far());
     }
@@ -61,7 +61,7 @@ pub fn until(subject: &Subject, run: &Counterexample, step: u64) -> Result<(Coun
 pub fn length(subject: &Subject, run: &Counterexample) -> Result<u64, String> {
     match &run.course {
         Schedule::Timed(config) => {
-            Ok((subject.run)(config, &run.node).map_err(|error| error.to_string())?.counts.steps)
+            Ok((subject.simulate)(config, &run.node).map_err(|error| error.to_string())?.counts.steps)
         }
         Schedule::Actions(_) => Ok(count_steps(subject, run)),
     }
@@ -89,6 +89,6 @@ fn truncated(run: &Counterexample, actions: usize) -> Counterexample {
 /// Plays a list of actions, and counts the lines of its trace after the header.
 fn count_steps(subject: &Subject, run: &Counterexample) -> u64 {
     let mut trace = Vec::new();
-    (subject.stage)(run, &AutoSteps::default(), &mut trace);
+    (subject.play)(run, &AutoSteps::default(), &mut trace);
     (trace.iter().filter(|byte| **byte == b'\n').count() as u64).saturating_sub(1)
 }

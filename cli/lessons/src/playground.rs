@@ -164,7 +164,7 @@ impl Playground {
         listed.retain(|it| self.entries.iter().any(|entry| it["name"] == entry.name()));
         for entry in self.entries {
             if listed.iter().all(|it| it["name"] != entry.name()) {
-                let nodes = entry.subject.least_nodes.max(3);
+                let nodes = entry.subject.min_nodes.max(3);
                 listed.push(json!({ "name": entry.name(), "title": entry.about, "nodes": nodes }));
             }
         }

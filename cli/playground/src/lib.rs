@@ -11,14 +11,16 @@ static SUBJECTS: [Subject; ALGORITHMS.len()] = {
     let (mut all, mut index) = ([ALGORITHMS[0].subject; ALGORITHMS.len()], 0);
     while index < all.len() {
         all[index] = Subject {
-            shrink_moves: |_| unreachable!(),
-            run: |_, _| unreachable!(),
-            sample: |_, _, _| unreachable!(),
-            deviations: |_, _| unreachable!(),
-            shrink_run: |_, _| unreachable!(),
+            shrink_untimed_runs: |_| unreachable!(),
+            simulate: |_, _| unreachable!(),
+            measure_run: |_, _, _| unreachable!(),
+            record_deviations: |_, _| unreachable!(),
+            shrink_timed_run: |_, _| unreachable!(),
             shrink_actions: |_| unreachable!(),
             replay: |_, _| unreachable!(),
-            ..ALGORITHMS[index].unexplored().subject.without_sweeps()
+            timed_run: |_, _| unreachable!(),
+            untimed_runs: |_, _| unreachable!(),
+            ..ALGORITHMS[index].subject
         };
         index += 1;
     }

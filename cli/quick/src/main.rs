@@ -5,7 +5,7 @@ use std::{
 };
 
 use synod_cli_verbs::Repository;
-use synod_lab::{ALGORITHM_NAMES, ALGORITHMS, LISTINGS};
+use synod_lab::{ALGORITHM_NAMES, ALGORITHMS};
 
 fn main() -> ExitCode {
     // `cargo x run` hands such a run to the whole program, which has the exporter.
@@ -20,5 +20,9 @@ fn main() -> ExitCode {
             .and_then(|code| u8::try_from(code).ok())
             .map_or(ExitCode::FAILURE, ExitCode::from);
     }
-    synod_cli_verbs::main(ALGORITHMS, Repository { listings: LISTINGS, names: ALGORITHM_NAMES })
+    synod_cli_verbs::main(
+        ALGORITHMS,
+        Repository { entries: ALGORITHMS, names: ALGORITHM_NAMES },
+        env!("CARGO_PKG_VERSION"),
+    )
 }

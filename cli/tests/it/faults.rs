@@ -3,7 +3,7 @@
 use std::fs;
 
 use serde_json::{Value, json};
-use synod_protocol::fault::{FaultEvent, FaultKind, Phase};
+use synod_protocol::fault::{Fault, FaultEvent, Phase};
 
 use crate::{exits, film_data, folder, has, own, prints, read_file, report, write_file};
 
@@ -12,18 +12,18 @@ fn the_help_names_every_fault_kind() {
     let dir = folder("fault-help");
     for flag in ["-h", "--help"] {
         let help = prints(&dir, &format!("run {flag}"), 0);
-        FaultKind::ALL.iter().for_each(|kind| has(&help, kind.name()));
+        Fault::ALL.iter().for_each(|kind| has(&help, kind.name()));
     }
 }
 
 #[test]
 fn the_manual_lists_the_fault_kinds() {
     const HEADER: &str = "| class | timing | what happens |\n|---|---|---|\n";
-    let row = |kind: &FaultKind| {
+    let row = |kind: &Fault| {
         let timing = format!("{:?}", kind.timing()).to_lowercase();
         format!("| `{kind}` | {timing} | {} |", kind.description())
     };
-    let expected = FaultKind::ALL.iter().map(row).collect::<Vec<_>>().join("\n");
+    let expected = Fault::ALL.iter().map(row).collect::<Vec<_>>().join("\n");
     let path = own("../docs/scenarios.md");
     let manual = fs::read_to_string(&path).unwrap();
     let (_, after_header) = manual.split_once(HEADER).unwrap();
@@ -46,7 +46,7 @@ pub(crate) fn fault_events(trace: &str) -> Vec<FaultEvent> {
     faults.map(|step| serde_json::from_value(step["fault_event"].clone()).unwrap()).collect()
 }
 
-/// `power-failure` is a `FaultKind` without a variant in the older `Fault` enum. It crashes all three nodes
+/// `power-failure` is a `Fault` without a variant in the older `Fault` enum. It crashes all three nodes
 /// at once.
 #[test]
 #[ignore = "slow"]
@@ -58,7 +58,7 @@ fn a_kind_without_a_variant_in_the_released_enum_is_injected_and_repeats() {
     );
     let events = fault_events(&read_file(&dir, "o/trace.jsonl"));
     let faults: Vec<_> = events.iter().filter_map(FaultEvent::fault).collect();
-    assert!(!faults.is_empty() && faults.iter().all(|fault| fault.kind == FaultKind::PowerFailure));
+    assert!(!faults.is_empty() && faults.iter().all(|fault| fault.kind == Fault::PowerFailure));
     assert_eq!(run["counts"]["crashes"], 3 * faults.len());
     let command = run["command"].as_str().unwrap().strip_prefix("synod ").unwrap();
     let mut again = crate::program(&dir, "");

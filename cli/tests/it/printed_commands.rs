@@ -73,7 +73,7 @@ fn the_settings_of_nodes_are_listed_as_they_can_be_typed() {
     let mut all = String::new();
     for subject in ALGORITHMS.iter().map(|entry| &entry.subject) {
         for config in (0..20).map(|seed| Config { nodes: 5, ..Config::new(seed) }) {
-            let drawn = (subject.drawn_node)(&config);
+            let drawn = (subject.random_node_settings)(&config);
             let list = node_knobs::listed(&drawn);
             let lines = list.lines().filter_map(|line| line.split_once(" = "));
             let set: Vec<_> = lines.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();

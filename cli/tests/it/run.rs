@@ -12,7 +12,7 @@ use synod_linearizability::History;
 use synod_protocol::StepKind;
 use synod_protocol::{
     NodeId,
-    fault::{FaultEvent, FaultKind, InjectedFault},
+    fault::{Fault, FaultEvent, InjectedFault},
 };
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 
@@ -287,7 +287,7 @@ fn a_scenario_is_followed() {
     fs::copy(example, dir.join("hunt.toml")).expect("the example can be copied");
     let line = "run raft --seed 7 --ops 1000 --sim-time 20s --scenario hunt.toml --verbose --files none";
     let text = prints(&dir, line, 0);
-    let crash_of_all = InjectedFault::new(FaultKind::Crash, &[1, 2, 3, 4, 5].map(NodeId));
+    let crash_of_all = InjectedFault::new(Fault::Crash, &[1, 2, 3, 4, 5].map(NodeId));
     has_all(&text, &[&FaultEvent::AllEnded.to_string(), &crash_of_all.to_string()]);
     has_all(&text, &["scenario = \"leader hunt\", 3 rules", "network.loss = 0.02"]);
     let endless = synod(&dir, "run raft --seed 7 --sim-time 2s --scenario hunt.toml --verbose --files none");

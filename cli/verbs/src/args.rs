@@ -535,7 +535,7 @@ pub(crate) fn algorithm_if(can: fn(&Entry) -> bool) -> impl TypedValueParser<Val
     let able = all.iter().filter(|entry| can(entry) || !has_any);
     let names = able.map(|entry| {
         let name = clap::builder::PossibleValue::new(entry.name()).help(entry.about);
-        name.aliases(algorithms::other_names(entry.name()).iter().copied())
+        name.aliases(entry.other_names.iter().copied())
     });
     PossibleValuesParser::new(names.collect::<Vec<_>>()).try_map(move |name| {
         let able = algorithms::find_by_any_name(&name).filter(|entry| can(entry));

@@ -41,7 +41,7 @@ pub struct CompareArgs {
 
 /// Measures, and prints or writes the page.
 pub(crate) fn compare(args: &CompareArgs) -> Result<Exit, Failure> {
-    let all: Vec<_> = crate::algorithms::listings().iter().filter_map(|it| it.entry.contestant).collect();
+    let all: Vec<_> = crate::algorithms::built_in().iter().filter_map(|it| it.contestant).collect();
     let in_all_tables: Vec<_> = all.iter().copied().filter(Contestant::is_in_all_tables).collect();
     let page = Page::of(&Figures::measure(&in_all_tables)).with_decisions(&all);
     match &args.page {

@@ -85,7 +85,7 @@ pub(crate) fn of_trace(film: Film, trace: impl BufRead, page: &Path) -> Result<E
 fn with_verdict(film: Film, trace: impl BufRead) -> Film {
     let header = film.header();
     let run = algorithms::find(&header.algorithm).and_then(|entry| {
-        (entry.subject.read_node)(&header.node_config).ok()?;
+        (entry.subject.parse_node_settings)(&header.node_config).ok()?;
         let config = serde_json::from_value::<Config>(header.config.clone()).ok()?;
         // The run needs neither a verbose summary nor progress reports.
         let run = (entry.run)(&config, &header.node_config, false, &mut |_| {}).ok()?;
@@ -106,7 +106,7 @@ fn begins_alike(subject: &Subject, run: &Counterexample, trace: impl BufRead) ->
     let mut buffer = vec![0; COMPARED_BYTES];
     let mut rest = &mut buffer[..];
     // The replay stops when the buffer is full.
-    (subject.stage)(run, &Default::default(), &mut rest);
+    (subject.play)(run, &Default::default(), &mut rest);
     let written = COMPARED_BYTES - rest.len();
     let lines = buffer[..written].split_inclusive(|byte| *byte == b'\n');
     let steps: Vec<&[u8]> = lines.skip(1).filter(|line| line.ends_with(b"\n")).collect();
@@ -161,7 +161,7 @@ pub(crate) fn save_picture(picture: &Path, text: &str) -> Result<(), Failure> {
 
 /// Adds the data that needs the whole run: its counts for each second, and its verdict.
 fn with_run_results(film: Film, run: &Run) -> Film {
-    let mut film = film.with_verdicts(run.verdicts());
+    let mut film = film.with_verdicts(&run.verdicts);
     let series = run.story.series();
     if series.has_chart() {
         film = film.with_chart(series.svg("counts for each second"), series.is_of_load());

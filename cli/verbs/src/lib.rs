@@ -18,7 +18,7 @@ use std::{
 use anstream::{eprintln, print};
 use clap::{Command, CommandFactory, FromArgMatches};
 use synod_lab_core::{
-    Entry, Listing,
+    Entry,
     commands::{program, started_as},
 };
 
@@ -51,27 +51,9 @@ use failure::Failure;
 #[cfg(feature = "nodes")]
 pub use nodes::EmbeddedNode;
 
-/// Works like [`main`], for algorithms that bring their own backups.
-#[doc(hidden)]
-pub fn main_of(listings: &[Listing], repository: Repository) -> ExitCode {
-    algorithms::register_listings(listings);
-    let entries = Vec::from_iter(listings.iter().map(|listing| listing.entry));
-    // A node starts a tokio runtime, which it cannot do on the thread of an async `main`.
-    let thread = std::thread::Builder::new().name("main".into()).stack_size(8 << 20);
-    let ended = thread.spawn(move || main(&entries, repository)).ok().and_then(|thread| thread.join().ok());
-    ended.unwrap_or(Exit::Internal.into())
-}
-
 /// Parses the command line, and runs it with these algorithms. Exits as `synod` does: `synod --help` has the
-/// codes.
-pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
-    main_with_version(entries, repository, env!("CARGO_PKG_VERSION"))
-}
-
-/// Works like [`main`], with the text of `--version`. The program supplies it, so that a new commit does not
-/// compile this crate again.
-#[doc(hidden)]
-pub fn main_with_version(entries: &[Entry], repository: Repository, version: &'static str) -> ExitCode {
+/// codes. The program supplies the text of `--version`, so that a new commit does not compile this crate again.
+pub fn main(entries: &[Entry], repository: Repository, version: &'static str) -> ExitCode {
     // `synod maelstrom` starts each traced node through this program.
     #[cfg(feature = "algorithms")]
     synod_lab_maelstrom::programs::traced::launch_if_asked();

@@ -133,7 +133,7 @@ impl TelemetryArgs {
 
 /// Returns what the algorithm declares to real nodes.
 fn declared(entry: &Entry) -> synod_protocol::deployment::Settings {
-    let settings = (entry.real.node)((entry.usual)().nodes);
+    let settings = (entry.real.node)((entry.run_defaults)().nodes);
     (entry.real.unbooted)(&settings, None).settings()
 }
 
@@ -155,7 +155,7 @@ fn settings_from(
 ) -> Result<Json, Failure> {
     let name = entry.name();
     let nodes = config.nodes.len() as u32;
-    let min = entry.subject.least_nodes;
+    let min = entry.subject.min_nodes;
     let refused = |why: String| Failure::usage(anyhow!("{source_name}: {why}"));
     if let Some(other) = config.algorithm.as_ref().filter(|it| *it != name) {
         return Err(refused(format!("this is a cluster of {other}, not of {name}")));

@@ -7,11 +7,10 @@ pub mod supervisor;
 use supervisor::Supervisor;
 
 /// The algorithm that `synod run supervisor` runs.
-pub const SUPERVISOR: Listing = Listing::of(
+pub const SUPERVISOR: Entry =
     Entry::of::<Supervisor>("actors with links, in a tree of supervisors that restart them (Erlang/OTP)")
         .with_trace_validation::<Supervisor>()
-        .with_model_checking::<Supervisor>(),
-);
+        .with_model_checking::<Supervisor>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

@@ -7,15 +7,13 @@ pub mod crdt;
 use crdt::Crdt;
 
 /// The algorithm that `synod run crdt` runs.
-pub const CRDT: Listing = Listing {
+pub const CRDT: Entry = Entry {
     other_names: &["CRDT"],
-    ..Listing::of(
-        Entry::of::<Crdt>(
-            "replicated data types that merge concurrent updates (Almeida, Shoker & Baquero 2018)",
-        )
-        .with_trace_validation::<Crdt>()
-        .with_model_checking::<Crdt>(),
+    ..Entry::of::<Crdt>(
+        "replicated data types that merge concurrent updates (Almeida, Shoker & Baquero 2018)",
     )
+    .with_trace_validation::<Crdt>()
+    .with_model_checking::<Crdt>()
 };
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -7,11 +7,10 @@ pub mod chord;
 use chord::Chord;
 
 /// The algorithm that `synod run chord` runs.
-pub const CHORD: Listing = Listing::of(
+pub const CHORD: Entry =
     Entry::of::<Chord>("a ring that finds keys in log n hops, with a store (Stoica et al. 2001, Zave 2017)")
         .with_trace_validation::<Chord>()
-        .with_model_checking::<Chord>(),
-);
+        .with_model_checking::<Chord>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

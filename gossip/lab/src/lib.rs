@@ -10,21 +10,18 @@ use rumour::Rumour;
 use swim::Swim;
 
 /// The algorithm that `synod run rumour` runs.
-pub const RUMOUR: Listing = Listing {
+pub const RUMOUR: Entry = Entry {
     other_names: &["rumor"],
-    ..Listing::of(
-        Entry::of::<Rumour>("updates that spread as epidemics, and anti-entropy (Demers et al. 1987)")
-            .with_trace_validation::<Rumour>()
-            .with_model_checking::<Rumour>(),
-    )
+    ..Entry::of::<Rumour>("updates that spread as epidemics, and anti-entropy (Demers et al. 1987)")
+        .with_trace_validation::<Rumour>()
+        .with_model_checking::<Rumour>()
 };
 
 /// The algorithm that `synod run swim` runs.
-pub const SWIM: Listing = Listing::of(
+pub const SWIM: Entry =
     Entry::of::<Swim>("membership by random probes and suspicion (Das, Gupta & Motivala 2002)")
         .with_trace_validation::<Swim>()
-        .with_model_checking::<Swim>(),
-);
+        .with_model_checking::<Swim>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

@@ -23,8 +23,6 @@ pub use runs::{config, failure_of, failures_in_parallel, node_config, run, run_s
 pub use scopes::{scopes_are_as_pinned, smallest_scope_holds, stateright_finds_the_pinned_count};
 pub use slow_disks::leads_on_slow_disks;
 pub use spans::{assert_has_spans, spans};
-pub use sweeps::{
-    run_sweep, run_sweep_with_coverage, seeds, sweep_holds, sweep_reaches_every_goal, without_reports,
-};
+pub use sweeps::{run_sweep, seeds, sweep_holds, sweep_reaches_every_goal, without_reports};
 #[doc(hidden)]
 pub use true_traces::{TracedRun, traced_runs, traces_match_the_run, votes_in_notes};

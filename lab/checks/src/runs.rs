@@ -41,7 +41,7 @@ pub fn run_size(nodes: u32, calls: u64, seconds: u64) -> RunDefaults {
 
 /// Returns the default node settings for this run.
 pub fn node_config<A: Simulated>(config: &Config) -> ConfigOf<A> {
-    let node = const { Subject::of::<A>().node }(config);
+    let node = const { Subject::of::<A>().default_node_settings }(config);
     serde_json::from_value(node).expect("settings can be read back")
 }
 

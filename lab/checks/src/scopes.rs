@@ -51,11 +51,9 @@ fn explore_scope<A: Explored>(
     let options = Options {
         scope: Some(scope.to_owned()),
         nodes,
-        budget: None,
         engine,
-        threads: 1,
         limits: Limits { states: max_states, ..Limits::default() },
-        show: None,
+        ..Options::default()
     };
     let explored = model_check::<A>(&options).expect("it can be checked");
     if let Some(found) = explored.counterexample {

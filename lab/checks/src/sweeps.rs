@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, env, sync::atomic::AtomicBool};
 use synod_lab_core::{
     Fault, Simulated, Subject,
     draw::{Overrides, draw},
-    sweep::{Options, coverage::Coverage, plan::Seeds, sweep_with_coverage, tally::Tally},
+    sweep::{Options, Swept, coverage::Coverage, plan::Seeds, sweep, tally::Tally},
 };
 use synod_simulator::Tally as Goals;
 
@@ -19,11 +19,11 @@ pub fn seeds() -> Option<u64> {
 /// These tests never call them, and they would take longer to compile than the sweep takes to run.
 pub const fn without_reports<A: Simulated>() -> Subject {
     Subject {
-        shrink_moves: |_| unreachable!(),
-        deviations: |_, _| unreachable!(),
-        shrink_run: |_, _| unreachable!(),
+        shrink_untimed_runs: |_| unreachable!(),
+        record_deviations: |_, _| unreachable!(),
+        shrink_timed_run: |_, _| unreachable!(),
         shrink_actions: |_| unreachable!(),
-        actions: |_| unreachable!(),
+        parse_actions: |_| unreachable!(),
         interpreter: |_| unreachable!(),
         replay: |_, _| unreachable!(),
         ..Subject::of::<A>().without_debugger()
@@ -31,16 +31,7 @@ pub const fn without_reports<A: Simulated>() -> Subject {
 }
 
 /// Sweeps the first seeds under these faults and settings, and goes on after a violation.
-pub fn run_sweep<A: Simulated>(seeds: u64, faults: &[Fault], settings: &[(&str, &str)]) -> Tally {
-    run_sweep_with_coverage::<A>(seeds, faults, settings).0
-}
-
-/// Sweeps as [`run_sweep`] does, and also returns in how many seeds each property was checked.
-pub fn run_sweep_with_coverage<A: Simulated>(
-    seeds: u64,
-    faults: &[Fault],
-    settings: &[(&str, &str)],
-) -> (Tally, Coverage) {
+pub fn run_sweep<A: Simulated>(seeds: u64, faults: &[Fault], settings: &[(&str, &str)]) -> Swept {
     let subject = const { without_reports::<A>() };
     let settings = settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     let options = Options {
@@ -51,10 +42,10 @@ pub fn run_sweep_with_coverage<A: Simulated>(
     };
     let interrupted = AtomicBool::new(false);
     let mut no_progress = ();
-    let (swept, coverage) = sweep_with_coverage(&subject, &options, &interrupted, &mut no_progress);
+    let swept = sweep(&subject, &options, &interrupted, &mut no_progress);
     // A sweep refuses a seed whose configuration is invalid.
     assert!(swept.refused.is_none(), "{}: {:?}", A::NAME, swept.refused);
-    (swept.tally, coverage)
+    swept
 }
 
 /// Checks that a short sweep finds no violation.
@@ -91,10 +82,10 @@ fn each_free_setting_changes<A: Simulated>() {
         let timed = draw(&subject, seed, &options.faults, &options.overrides);
         let Some(mixed) = options.mixed_config(&subject, &timed) else { continue };
         let before = changed.len();
-        changed.extend(mixed.new_values().map(|(setting, _)| setting.to_owned()));
+        changed.extend(mixed.mixed.new_values.keys().cloned());
         if changed.len() > before {
             let one_seed = Options::new(&subject, Seeds { from: seed, to: seed + 1 });
-            let (swept, _) = sweep_with_coverage(&subject, &one_seed, &AtomicBool::new(false), &mut ());
+            let swept = sweep(&subject, &one_seed, &AtomicBool::new(false), &mut ());
             assert!(swept.tally.violated.is_empty(), "{}: {:?}", A::NAME, swept.tally.violated);
         }
     }
@@ -104,11 +95,11 @@ fn each_free_setting_changes<A: Simulated>() {
 /// the loss of a disk (`Fault::Wipe`), `lost_disk_seeds` further seeds inject only that fault.
 fn sweep_without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (Goals, Coverage) {
     let name = A::NAME;
-    let (tally, coverage) = run_sweep_with_coverage::<A>(seeds, A::FAULTS, &[]);
+    let Swept { tally, coverage, .. } = run_sweep::<A>(seeds, A::FAULTS, &[]);
     let mut tallies = vec![tally];
     if A::FAULTS.contains(&Fault::Wipe) {
         // The few seeds above rarely lose a disk, because that needs a cluster that can tolerate the loss.
-        tallies.push(run_sweep::<A>(lost_disk_seeds, &[Fault::Wipe], &[("nodes", "7")]));
+        tallies.push(run_sweep::<A>(lost_disk_seeds, &[Fault::Wipe], &[("nodes", "7")]).tally);
     }
     let mut goals = Goals::default();
     // An `undecided` seed has no verdict, for example because its history was too hard to check.

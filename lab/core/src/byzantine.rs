@@ -18,13 +18,13 @@ use synod_simulator::{Config, Draws, Fault, Lying, Site, Tolerance};
 
 use crate::simulated::{Byzantine, Simulated};
 
-mod compat;
+mod stored;
 mod mutate;
 // These functions read, add and remove the plan that a counterexample stores with the nodes' settings.
-pub(crate) use compat::{plan_in, with_plan, without_plan};
+pub(crate) use stored::{plan_in, with_plan, without_plan};
 
 /// The prefix of the settings for Byzantine nodes.
-pub const PREFIX: &str = "liars.";
+pub(crate) const PREFIX: &str = "liars.";
 
 /// Gives the liars a random stream of their own, so that drawing them changes no other choice of the seed.
 /// `draw.rs` has the other keys.
@@ -32,7 +32,7 @@ const LIARS_KEY: u64 = 1_054;
 
 /// The facts about an algorithm from which the lab draws its liars.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ByzantineModel {
+pub struct ByzantineModel {
     /// Says, for a cluster of this size, how many liars the algorithm tolerates and which nodes never lie.
     byzantine: fn(u32) -> Byzantine,
     /// The kinds of message that a rule can single out.
@@ -55,7 +55,7 @@ impl ByzantineModel {
 
     /// Returns the nodes that may lie in a cluster of this size: those that the algorithm neither trusts nor
     /// exempts from faults (`spared`).
-    pub(crate) fn candidates(&self, nodes: u32, tolerance: &Tolerance) -> Vec<NodeId> {
+    pub fn candidates(&self, nodes: u32, tolerance: &Tolerance) -> Vec<NodeId> {
         let trusted = (self.byzantine)(nodes).never_lie;
         (1..=nodes).map(NodeId).filter(|id| !trusted.contains(id) && !tolerance.spared.contains(id)).collect()
     }

@@ -193,7 +193,7 @@ impl Load {
         config.operations = u64::MAX;
         // The phase with faults is the whole run.
         config.safety = self.window.end;
-        config.liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+        config.liveness = LivenessGoal::new(0, Duration::ZERO);
         config.client.think = self.think.clone();
         config.client.try_for = self.patience;
         config.network.delay = Delay::Uniform(us(900)..us(1_100));

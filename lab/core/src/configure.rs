@@ -15,15 +15,15 @@ pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override])
     }
 
     check_size(subject, config)?;
-    subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
-    config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
+    (subject.validate_workload)(&config.load).map_err(|error| error.to_string())?;
+    config.tolerance = (subject.fault_tolerance)(&config.load, config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
 
     // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example
     // through a larger quorum.
     let node_settings = node_knobs::defaults_with_overrides(subject, config, overrides)?;
     // A run may restart nodes with changed settings. This validates those.
-    subject.table().mixing.new_settings(config, &node_settings)?;
-    config.tolerance.needed = config.tolerance.needed.max(subject.nodes_needed_to_serve(&node_settings));
+    subject.mixing.new_settings(config, &node_settings)?;
+    config.tolerance.needed = config.tolerance.needed.max((subject.nodes_needed_to_serve)(&node_settings));
     Ok(node_settings)
 }

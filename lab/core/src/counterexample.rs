@@ -5,10 +5,10 @@
 //! it is a timed simulation with its deviations: the faults, calls and unusual delays that the violation
 //! needs. A timed run ends with a liveness phase, which heals only as many nodes as the algorithm needs and
 //! cuts off the others.
-use synod_protocol::{NodeId, Violation, ViolationKind, majority};
+use synod_protocol::{Cause, NodeId, Violation, majority};
 use synod_simulator::{Config, deviations::Deviation};
 
-pub use crate::data::{Counterexample, Schedule, compat::no_violation};
+pub use crate::data::{Counterexample, Schedule, stored::no_violation};
 use crate::{
     diagram::Rows,
     styles::{BAD, count},
@@ -109,7 +109,7 @@ impl Counterexample {
     #[doc(hidden)]
     pub fn replayed_headline(&self, subject: &Subject, unshrunk_len: Option<usize>) -> Vec<String> {
         let end_of_run = replay::Until::default();
-        let replayed = subject.replay_until(self, end_of_run).ok();
+        let replayed = (subject.replay)(self, end_of_run).ok();
         // The replay of code that has changed says nothing about the recorded violation.
         let rows = replayed.filter(|replay| replay.violation.is_some()).map(|replay| replay.rows);
         self.describe(unshrunk_len, rows.as_ref()).lines()
@@ -125,13 +125,12 @@ impl Counterexample {
     /// replay, if one was made.
     fn describe(&self, unshrunk_len: Option<usize>, rows: Option<&Rows>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
-        let property = &self.violation.property;
         let message = self.violation.message();
         // A run that violates nothing is stored in this type too. Only such a run has an origin, such as
         // "directed by hand".
         let violation = match self.origin() {
             // The alternate form of a style ends it.
-            None => format!("{BAD}✗ {seed}{}{BAD:#}: {message}", Violation::heading_of(property, message)),
+            None => format!("{BAD}✗ {seed}{}{BAD:#}: {message}", self.violation.heading()),
             Some(origin) => format!("  {origin}; nothing was violated"),
         };
 
@@ -187,7 +186,7 @@ impl Counterexample {
         match config.deviations.as_ref().map(Vec::len) {
             // Without a list of deviations, the seed draws the faults, so only their kinds can be named.
             None => {
-                parts.extend(config.fault_kinds().iter().map(|fault| fault.name().to_owned()));
+                parts.extend(config.faults().iter().map(|fault| fault.name().to_owned()));
                 if config.scenario.is_some() {
                     parts.push("the faults of its scenario".to_owned());
                 }
@@ -200,7 +199,7 @@ impl Counterexample {
         if !self.liars().is_empty() {
             parts.push("Byzantine faults".to_owned());
         }
-        if config.is_mixed() {
+        if config.mixed.is_on() {
             parts.push("mixed settings".to_owned());
         }
         if let Some(nodes) = self.cut_off_nodes() {
@@ -229,7 +228,7 @@ impl Counterexample {
 
     /// Names the correct nodes that the liveness phase cut off, if the others then failed to make progress.
     fn cut_off_nodes(&self) -> Option<String> {
-        let ViolationKind::Stalled { healed, .. } = self.violation.kind() else { return None };
+        let Cause::Stalled { healed } = self.violation.cause() else { return None };
         let byzantine_nodes = self.liars();
         let correct = (1..=self.nodes).map(NodeId).filter(|id| !byzantine_nodes.is_liar(*id));
         let others: Vec<String> =
@@ -267,7 +266,11 @@ impl Counterexample {
     /// may cause the violation, and is not among the deviations.
     fn open_loop_cause(&self) -> Option<String> {
         let Schedule::Timed(config) = self.schedule() else { return None };
-        Some(format!("    · calls arrive at client.rate = {} for {:?}", config.rate()?, config.fault_phase()))
+        Some(format!(
+            "    · calls arrive at client.rate = {} for {:?}",
+            config.client.rate.as_ref()?,
+            config.fault_phase()
+        ))
     }
 
     /// Replays the run with the algorithm `subject`. Returns the last `max` rows of the diagram, and its
@@ -284,7 +287,7 @@ impl Counterexample {
         max: usize,
     ) -> (Vec<String>, usize, Option<NodeId>) {
         let end_of_run = replay::Until::default();
-        match subject.replay_until(self, end_of_run) {
+        match (subject.replay)(self, end_of_run) {
             Ok(replay::Replayed { rows, .. }) => {
                 // A timed run is full of heartbeats, so only its significant rows are shown.
                 let lines =

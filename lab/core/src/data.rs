@@ -8,12 +8,12 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use serde_json::Value as Json;
-use synod_protocol::{NodeId, Violation};
+use synod_protocol::{NodeId, Violation, verdicts::Verdicts};
 use synod_simulator::Config;
 
 use crate::diagram::Rows;
 
-pub(crate) mod compat;
+pub(crate) mod stored;
 pub(crate) mod live;
 pub(crate) mod model_check;
 
@@ -124,6 +124,8 @@ pub struct Replayed {
     pub rows: Rows,
     /// The violation that the replay ended in, if any.
     pub violation: Option<Violation>,
+    /// The verdict on each property, over the steps that were played.
+    pub verdicts: Verdicts,
     /// Whether the replay stopped at the row that was asked for, before the end.
     pub stopped: bool,
     /// The first action that could not happen, counted from 1: the code has changed since the recording.
@@ -163,16 +165,14 @@ pub struct Choice {
 pub struct AutoSteps {
     /// The nodes that are partitioned from the others meanwhile.
     pub cut_off: BTreeSet<NodeId>,
-    /// The maximum number of further actions, which may be 0. For a timed run, the number of initial steps to
-    /// convert to actions.
+    /// The maximum number of further actions, which may be 0.
     pub most: usize,
 }
 
 /// The beginning of a timed run, converted to actions.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ConvertedSteps {
+    /// The actions that stand for the steps.
     pub actions: Vec<Line>,
     /// The first node that the actions leave in another state than the run did. Clocks and damaged disks can
     /// cause that.

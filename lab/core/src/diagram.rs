@@ -13,10 +13,9 @@ use std::marker::PhantomData;
 
 use synod_film::text::{truncated, without_padding};
 use synod_protocol::{
-    Answer, Caller, ClientId, Effect, Input, Message, NodeId, NodePanic, Nodes, Observer, Place, Step,
-    StepKind, Violation,
+    Answer, Caller, ClientId, Effect, Input, Message, NodeId, Nodes, Observer, Place, Step, StepKind,
+    Violation,
     fault::{FaultEvent, Phase},
-    verdicts::Verdicts,
 };
 
 use crate::{simulated::Simulated, styles::count, summary::without_down_nodes};
@@ -74,9 +73,6 @@ pub struct Rows {
     pub(crate) is_stalled: bool,
     /// The node whose replaced disk boots again beside its replacement. That old disk has the last lane.
     pub(crate) old_disk_of: Option<NodeId>,
-    /// Each property's verdict in a replay. The verdicts are not drawn, and are kept here because `Replayed`
-    /// cannot gain a field.
-    pub(crate) replay_verdicts: Verdicts,
 }
 
 #[derive(Clone, Debug)]
@@ -123,7 +119,6 @@ impl<A: Simulated> Diagram<A> {
             liveness_phase: None,
             is_stalled: false,
             old_disk_of: None,
-            replay_verdicts: Verdicts::default(),
         };
         Diagram { rows, follows_divergence: false, algorithm: PhantomData }
     }
@@ -232,7 +227,7 @@ impl<A: Simulated> Observer<A::Node> for Diagram<A> {
                     self.rows.add_row(Some(called_node), None, "◀", text);
                 }
             }
-            _ if let Some(event) = step.fault_event(nodes) => self.rows.add_fault(&event),
+            _ if let Some(event) = step.what.fault_event() => self.rows.add_fault(&event),
             _ => {}
         }
         self.follow_outputs(step, (self.rows.len() > row).then_some(row));
@@ -309,8 +304,7 @@ impl Rows {
     }
 
     /// Adds the step in which a node panicked. That step never finished, so only the violation describes it.
-    pub(crate) fn add_panic(&mut self, NodePanic { node, activity, .. }: NodePanic<'_>) {
-        let Some(activity) = activity else { return };
+    pub(crate) fn add_panic(&mut self, node: NodeId, activity: &str) {
         self.add_extra(ExtraRow { at: Some(node), from: None, text: activity.to_owned() }, true);
     }
 

@@ -18,11 +18,7 @@ use synod_simulator::{
 
 use crate::{
     byzantine,
-    load::{
-        LARGE_VALUES_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, WorkloadParams,
-        compat::{reset_liveness_promise, set_threshold},
-        take_size,
-    },
+    load::{LARGE_VALUES_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, WorkloadParams, take_size},
     node_knobs,
     subject::Subject,
 };
@@ -79,6 +75,29 @@ impl Overrides {
     }
 }
 
+/// Separates the classes that a seed may draw from the two that every seed gets, and returns the settings that
+/// enable those.
+pub fn split_faults(faults: &[Fault]) -> (Vec<Fault>, Vec<Override>) {
+    let mut drawn = Vec::new();
+    let mut settings = Vec::new();
+    for fault in faults {
+        let (name, value) = match fault {
+            // The schedule is fast, because the runs of a sweep last only seconds.
+            Fault::PowerFailure => ("nemesis.power-failure", "every 20ms..1s for 20ms..1s"),
+            Fault::OldDisk => (OLD_DISK_SHARE, "100%"),
+            _ => {
+                drawn.push(*fault);
+                continue;
+            }
+        };
+        settings.push((name.to_owned(), value.to_owned()));
+    }
+    (drawn, settings)
+}
+
+/// The setting for the share of a sweep's seeds that add a run in which a replaced disk boots again.
+pub const OLD_DISK_SHARE: &str = "old_disk.share";
+
 const MS: fn(u64) -> Duration = Duration::from_millis;
 
 /// The keys of the random streams. Smaller keys belong to the classes of faults, and 1,001 to the settings of
@@ -100,21 +119,21 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     if has_valid_size {
         // The tolerance limits the faults: it says how many nodes must be up for progress, and which never
         // fail or lose their disks.
-        config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
+        config.tolerance = (subject.fault_tolerance)(&config.load, config.nodes);
     }
 
     // A node may lose its disk only if the algorithm lists that among the faults that it survives.
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // The number of nodes `needed` for progress may depend on their settings, as with a large write quorum.
     if has_valid_size && let Ok(node_config) = overrides.node(subject, &config) {
-        let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
-        config.tolerance.needed = config.tolerance.needed.max(subject.nodes_needed_to_serve(&node_config));
+        let node_config = node_config.unwrap_or_else(|| (subject.random_node_settings)(&config));
+        config.tolerance.needed = config.tolerance.needed.max((subject.nodes_needed_to_serve)(&node_config));
     }
 
     if has_valid_size {
         // This call chooses the Byzantine nodes and their behaviour. The seed may add some without a
         // `liars.*` setting only if the user has not changed the algorithm's list of faults.
-        subject.table().byzantine.plan(&mut config, faults == subject.faults);
+        subject.byzantine.plan(&mut config, faults == subject.faults);
     }
     config
 }
@@ -131,7 +150,7 @@ pub fn try_draw(
 ) -> Result<(Config, Json), String> {
     let config = draw(subject, seed, faults, overrides);
     check_size(subject, &config)?;
-    subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
+    (subject.validate_workload)(&config.load).map_err(|error| error.to_string())?;
 
     // The user's `node.*` overrides apply on top of the drawn settings.
     let node_config = node_knobs::with_overrides(
@@ -141,7 +160,7 @@ pub fn try_draw(
         &overrides.node_overrides(),
     )?;
     // Some nodes may boot with other settings (`mixed.node.*`), which must be valid too.
-    subject.table().mixing.new_settings(&config, &node_config)?;
+    subject.mixing.new_settings(&config, &node_config)?;
     Ok((config, node_config))
 }
 
@@ -149,7 +168,7 @@ pub fn try_draw(
 /// algorithm's hooks, which may allocate memory for each node.
 pub(crate) fn check_size(subject: &Subject, config: &Config) -> Result<(), String> {
     let name = subject.name;
-    let min = subject.least_nodes;
+    let min = subject.min_nodes;
     let nodes = config.nodes;
     if nodes < min {
         return Err(format!("nodes={nodes}: {name} needs {min} nodes at least"));
@@ -186,7 +205,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     let common_faults_only = Draws::new(seed, Site::Swarm, COMMON_FAULTS_ONLY_KEY, 0).chance(0.5);
     // A Byzantine node that builds messages from earlier ones (`composes`) needs a cluster that makes much
     // progress, so some of these seeds have no faults but crashes.
-    let crashes_only = subject.table().byzantine.composes
+    let crashes_only = subject.byzantine.composes
         && faults == subject.faults
         && Draws::new(seed, Site::Swarm, CRASHES_ONLY_KEY, 0).chance(0.2);
     // The rarer classes are those that `Fault` lists after `Clock`.
@@ -201,7 +220,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         operations: one_of(&mut draws, &[20, 60, 150, 400]),
         safety: MS(one_of(&mut draws, &[3_000, 6_000, 12_000])),
         // After the faults, five calls must succeed within the time that the algorithm declares.
-        liveness: LivenessGoal { operations: 5, within: subject.serves_within },
+        liveness: LivenessGoal::new(5, subject.serves_within),
         client: Client {
             think: MS(0)..MS(one_of(&mut draws, &[2, 50, 400])),
             // This is the timeout of one attempt.
@@ -224,19 +243,21 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     draw_fault_timing(&mut config, seed);
     config.network.priorities = draw_priorities(seed, &faults);
 
-    config.nodes = config.nodes.max(subject.least_nodes);
+    config.nodes = config.nodes.max(subject.min_nodes);
     if let Some((_, scenario)) = &overrides.scenario {
         fit_to_scenario(subject, &mut config, scenario);
     }
-    config.load = subject.random_workload(config.nodes, &mut Draws::new(seed, Site::Swarm, WORKLOAD_KEY, 0));
+    let mut params =
+        (subject.random_workload)(config.nodes, &mut Draws::new(seed, Site::Swarm, WORKLOAD_KEY, 0));
     // A drawn workload may dictate the size of the cluster.
-    config.nodes = take_size(&mut config.load).unwrap_or(config.nodes);
+    config.nodes = take_size(&mut params).unwrap_or(config.nodes);
     // A drawn workload may itself remove the leader, or transfer its leadership.
     if overrides.settings().any(|(name, value)| name == "require.stable_leader" && value == "true") {
-        config.load.clear();
+        params.clear();
     }
+    config.set_load(params);
 
-    if config.extra().clients_keep_ids {
+    if config.client.keeps_id {
         // These clients call again under the same id after giving up. That matters most when they give up
         // sooner than a cluster replaces its leader.
         config.client.give_up_after =
@@ -253,7 +274,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
             .any(|prefix| name.starts_with(prefix))
     };
     if overrides.settings().any(|(name, _)| !keeps_load(name)) {
-        reset_liveness_promise(&mut config);
+        config.liveness.promise = None;
     }
 
     // If the user has set a long `network.delay`, the clients' times, the phases and the faults are stretched
@@ -319,17 +340,17 @@ fn draw_priorities(seed: u64, faults: &[Fault]) -> Option<Priorities> {
 /// of nodes or the time itself.
 fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) {
     const MAX_NODES: u32 = 99;
-    for call in config.clone().with_scenario(scenario.clone()).scripted_calls() {
+    for (_, at, call) in config.clone().with_scenario(scenario.clone()).scripted_calls() {
         let called_node = call.via;
         config.nodes = config.nodes.max(called_node.0.min(MAX_NODES));
-        let at = Duration::from_nanos(call.at.0);
+        let at = Duration::from_nanos(at.0);
         if at >= config.safety {
             config.safety += at;
         }
     }
 
     loop {
-        let tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
+        let tolerance = (subject.fault_tolerance)(&config.load, config.nodes);
         let scripted = Config { tolerance, ..config.clone() }.with_scenario(scenario.clone());
         let same_nodes = scripted.nodes == config.nodes;
         let same_time = scripted.safety == config.safety;
@@ -360,7 +381,7 @@ pub(crate) fn with_thresholds(
     let lowers_thresholds = draws.below(3) == 0;
     for (name, small) in thresholds {
         if lowers_thresholds && draws.chance(0.6) {
-            set_threshold(&mut params, name, *small);
+            params.insert(format!("threshold.{name}"), small.to_string());
         }
     }
     params

@@ -10,16 +10,16 @@
 //!    (`sometimes`).
 use std::sync::atomic::Ordering;
 
-use synod_model_check::{
-    ActionPath, Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Guarantee, Progress,
-};
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
+use synod_model_check::{
+    Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Guarantee, Progress,
+};
 use synod_protocol::{
     Algorithm, ConfigOf, Node, Time, Violation,
     verdicts::{Verdict, Verdicts},
 };
 
-pub use crate::data::model_check::{CheckReport, Exploration, Found, FurtherWalks, OptionError, Options};
+pub use crate::data::model_check::{CheckReport, Found, FurtherWalks, OptionError, Options, Recovery};
 use crate::{
     byzantine,
     simulated::{Simulated, invariant_names},
@@ -35,8 +35,6 @@ pub(crate) mod faults;
 pub use faults::split_wipes;
 
 pub(crate) mod recovery;
-#[doc(hidden)]
-pub use crate::data::model_check::{ExtraOptions, Recovery};
 #[cfg(feature = "stateright")]
 pub(crate) mod for_stateright;
 #[cfg(feature = "stateright")]
@@ -71,9 +69,6 @@ pub trait Explored: Simulated {
 
 /// One step of the opening of this algorithm's scopes.
 pub type OpeningOf<A> = Opening<<A as Algorithm>::Node>;
-
-/// A search can also return a path to a named coverage goal. The empty name asks for none.
-const NO_GOAL: &str = "";
 
 /// The type of `Explored::resized_opening`.
 type ResizedOpening<A> = fn(&mut OpeningOf<A>, &ConfigOf<A>);
@@ -137,7 +132,7 @@ fn select_scope<A: Simulated>(
     scope.liars = lies::plan(&byzantine_model, scope.liars, &liar_settings, scope.nodes, &tolerance)
         .map_err(OptionError::Liars)?;
     // The fault model lets up to `max_lost_disks` crashes erase a disk. The scope is adjusted to allow them.
-    let faults = faults::with_wipes::<A>(&mut scope, max_lost_disks).map_err(OptionError::unsupported)?;
+    let faults = faults::with_wipes::<A>(&mut scope, max_lost_disks).map_err(OptionError::Unsupported)?;
     Ok((scope, faults))
 }
 
@@ -204,34 +199,17 @@ fn promise_violation<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Result<Option
 ///
 /// # Errors
 /// There is no such scope, it needs more nodes, the budget cannot be read, or a node cannot be checked.
-pub fn model_check<A: Explored>(
+pub fn explore<A: Explored>(
     options: &Options,
-    should_continue: &(dyn Fn(Counts) -> bool + Sync),
-) -> Result<CheckReport, OptionError> {
-    model_check_with::<A>(options, ExtraOptions::default(), should_continue)
-}
-
-pub(crate) fn model_check_with<A: Explored>(
-    options: &Options,
-    extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let (scope, faults) = own_scope::<A>(options)?;
-    let search: Search<A::Node, A::Memory> = |cluster, goal, engine, threads, limits, progress, _| {
-        cluster.check_with_goal_path(goal, engine, threads, limits, progress)
-    };
+    let search: Search<A::Node, A::Memory> =
+        |cluster, engine, threads, limits, progress, _| cluster.check(engine, threads, limits, progress);
 
     // The constant keeps the replay of paths from being compiled for algorithms with invariants of their own.
     if const { !A::Memory::ALWAYS.is_empty() } {
-        return explore_scope::<A, A::Memory>(
-            scope,
-            faults,
-            A::SYMMETRY,
-            search,
-            options,
-            extra,
-            should_continue,
-        );
+        return explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue);
     }
 
     // The monitor has no invariants, so the simulator's are checked. Where that is impossible, they are
@@ -241,26 +219,15 @@ pub(crate) fn model_check_with<A: Explored>(
         (_, Some(_)) if invariants::with_memory::<A>().is_some() => {
             "the paths of nodes that read a clock cannot be replayed"
         }
-        _ => return explore_replaying::<A, A::Memory>(scope, faults, options, extra, should_continue),
+        _ => return explore_replaying::<A, A::Memory>(scope, faults, options, should_continue),
     };
     let skipped = invariant_names::<A>(&scope.config);
     let mut report =
-        explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, extra, should_continue)?;
+        explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue)?;
     for name in skipped {
         report.mark_unchecked(name, reason);
     }
     Ok(report)
-}
-
-/// Does the same as [`model_check`], and returns the result as an [`Exploration`].
-///
-/// # Errors
-/// It fails as [`model_check`] does.
-pub fn explore<A: Explored>(
-    options: &Options,
-    should_continue: &(dyn Fn(Counts) -> bool + Sync),
-) -> Result<Exploration, OptionError> {
-    model_check::<A>(options, should_continue).map(Exploration::from)
 }
 
 /// Explores a scope under the simulator's invariants, and lists them among the checked properties.
@@ -268,22 +235,14 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
     faults: FaultModel<A::Node>,
     options: &Options,
-    extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
     // `invariants::check` is the `Search` that replays paths for the simulator's invariants, which rules out
     // symmetry reduction.
     let symmetry = None;
-    let mut report = explore_scope::<A, M>(
-        scope,
-        faults,
-        symmetry,
-        invariants::check::<A, M>,
-        options,
-        extra,
-        should_continue,
-    )?;
+    let mut report =
+        explore_scope::<A, M>(scope, faults, symmetry, invariants::check::<A, M>, options, should_continue)?;
 
     let verdicts = report.verdicts();
     // The model lists unnamed invariants under their own names. Reports also have a verdict on all of them
@@ -306,8 +265,7 @@ pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, Optio
     let (scope, faults) = own_scope::<A>(options)?;
     let cluster = cluster::<A, A::Memory>(scope).with_faults(faults).with_symmetry(A::SYMMETRY);
     let coverage = cluster.coverage();
-    let (mut checked, _goal_path) =
-        cluster.check_with_goal_path(NO_GOAL, options.engine, options.threads, &options.limits, &|_| true)?;
+    let mut checked = cluster.check(options.engine, options.threads, &options.limits, &|_| true)?;
     // `Checked` has no other way to say that it proves nothing.
     checked.is_exhausted &= coverage.undecided().is_none();
     Ok(checked)
@@ -321,35 +279,14 @@ pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, Optio
 pub fn explore_with_invariants<A: Simulated>(
     scope: Scope<A::Node>,
     limits: Limits,
-) -> Result<Exploration, OptionError> {
-    let options = Options { limits, ..default_options() };
+) -> Result<CheckReport, OptionError> {
+    let options = Options { limits, ..Options::default() };
     // Byzantine nodes need the function that mutates this algorithm's messages.
     let scope = Scope { liars: byzantine::with_mutator::<A>(scope.liars.clone()), ..scope };
     scope.liars.check(scope.nodes).map_err(OptionError::Liars)?;
     let faults = faults::without_wipes::<A>(&scope);
     let symmetry = None;
-    explore_scope::<A, ()>(
-        scope,
-        faults,
-        symmetry,
-        invariants::check::<A, ()>,
-        &options,
-        ExtraOptions::default(),
-        &|_| true,
-    )
-    .map(Exploration::from)
-}
-
-fn default_options() -> Options {
-    Options {
-        scope: None,
-        nodes: None,
-        budget: None,
-        engine: Engine::Bfs,
-        threads: 1,
-        limits: Limits::default(),
-        show: None,
-    }
+    explore_scope::<A, ()>(scope, faults, symmetry, invariants::check::<A, ()>, &options, &|_| true)
 }
 
 /// Finds a coverage goal by its name, which may be written as one word: `a-node-crashed`.
@@ -371,20 +308,16 @@ pub fn as_a_word(name: &str) -> String {
     words.collect::<Vec<_>>().join("-")
 }
 
-/// The result of a search, with the path to the requested coverage goal.
-type SearchResult<N> = Result<(Checked<N>, Option<ActionPath<N>>), CheckError>;
-
 /// Searches a cluster with its [`Watch`] alone, or also with the simulator's invariants. It adds to the
 /// verdicts each of those invariants that some path did not check.
 type Search<N, M> = fn(
     cluster: Cluster<N, M>,
-    goal: &str,
     engine: Engine,
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
     skipped: &mut Verdicts,
-) -> SearchResult<N>;
+) -> Result<Checked<N>, CheckError>;
 
 /// Runs `search` on a scope, and builds the report: the bounds, the checked and unchecked properties, and any
 /// counterexample.
@@ -394,10 +327,9 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     symmetry: Option<Symmetry<A::Node, M>>,
     search: Search<A::Node, M>,
     options: &Options,
-    extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
-    require_clones::<A>().map_err(OptionError::unsupported)?;
+    require_clones::<A>().map_err(OptionError::Unsupported)?;
 
     // The report lists each limit by name. A wipe is a crash that also erases the disk.
     let mut budget = scope.budget.parts().to_vec();
@@ -412,29 +344,33 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         if const { M::ALWAYS.is_empty() } && options.engine != (Engine::Dfs { symmetry: true }) {
             cluster = invariants::with_stateless::<A, M>(cluster);
         }
-        recovery::with_recovery::<A, M>(cluster, extra.recovery).map_err(OptionError::unsupported)
+        recovery::with_recovery::<A, M>(cluster, options.recovery).map_err(OptionError::Unsupported)
     };
-    let further_budget = if extra.looks_further { faults::further_budget::<A>(&scope) } else { None };
+    let further_budget = if options.looks_further { faults::further_budget::<A>(&scope) } else { None };
     let further = further_budget.map(build).transpose()?;
-    let cluster = build(scope.budget)?.with_walks(extra.walks).with_further(further);
+    let cluster = build(scope.budget)?.with_walks(options.walks).with_further(further);
     let coverage = cluster.coverage();
     let opening_steps = cluster.opening().len() as u64;
 
     // The user may ask for a path to a coverage goal.
     let goal = match &options.show {
-        Some(asked) => find_goal::<A, M>(&cluster, scope.name, asked)?,
-        None => NO_GOAL,
+        Some(asked) => Some(find_goal::<A, M>(&cluster, scope.name, asked)?),
+        None => None,
     };
+    let cluster = cluster.with_wanted_goal(goal);
 
     // The search sets this flag if it reaches a quiescent state.
     let has_settled = cluster.has_settled();
     let mut skipped = Verdicts::default();
     let Options { engine, threads, limits, .. } = options;
-    let (checked, goal_path): (Checked<A::Node>, _) =
-        search(cluster, goal, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
+    let checked =
+        search(cluster, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
 
     // The model checker's paths become the simulator's actions, which can be drawn and saved.
-    let run_to_goal = goal_path.map(|actions| to_actions::run_to_goal::<A>(&scope, &actions, goal));
+    let run_to_goal = checked
+        .goal_path
+        .zip(goal)
+        .map(|(actions, goal)| to_actions::run_to_goal::<A>(&scope, &actions, goal));
     let found_violation = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);
         Found { counterexample, depth: found.actions.len(), can_be_replayed }
@@ -477,7 +413,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         }
     }
 
-    for (name, reason) in recovery::unchecked::<A>(&scope, extra.recovery, &coverage) {
+    for (name, reason) in recovery::unchecked::<A>(&scope, options.recovery, &coverage) {
         if report.found.is_none() {
             report.mark_unchecked(name, reason);
         }

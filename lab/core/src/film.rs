@@ -23,7 +23,7 @@ use crate::{
     summary::Leaders,
 };
 
-mod compat;
+mod phrases;
 #[doc(hidden)]
 pub mod raft;
 mod replicas;
@@ -312,7 +312,7 @@ impl Counterexample {
     #[doc(hidden)]
     pub fn lights(&self, subject: &Subject) -> Verdicts {
         let end_of_run = Until::default();
-        subject.replay_until(self, end_of_run).map(|replayed| replayed.verdicts().clone()).unwrap_or_default()
+        (subject.replay)(self, end_of_run).map(|replayed| replayed.verdicts).unwrap_or_default()
     }
 
     /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot

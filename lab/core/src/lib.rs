@@ -53,7 +53,6 @@ pub mod state;
 pub mod causality;
 mod data;
 pub mod subject;
-pub mod liars;
 
 // These modules search for violations and shrink them.
 pub mod node_knobs;
@@ -97,7 +96,7 @@ pub use counterexample::{Counterexample, replay::check_replay};
 pub use differing::differing;
 pub use explore::check::Check;
 pub use promise::{LargeValues, Promise};
-pub use registry::{Entry, Listing, Spec};
+pub use registry::{Entry, Spec};
 pub use simulated::{
     Byzantine, Compose, Invariants, Parts, RunDefaults, Simulated, in_words, invariant, scenario, simulate,
     simulation, simulation_of,

@@ -1,9 +1,6 @@
 //! `Load` generates the requests of simulated clients. Each algorithm builds one from its `WorkloadParams`,
 //! which users set as `load.NAME = VALUE`. A request's random parts come from `Draws`, the simulator's seeded
 //! random numbers.
-//!
-//! The simulator stores some other settings in the same map as these parameters. The prefixes below identify
-//! four groups of them.
 use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use synod_protocol::{ClientCall, ClientId, Node};
@@ -12,10 +9,16 @@ use synod_simulator::{self as simulator, Draws, ReuseResponse};
 /// The parameters of a workload. The algorithm interprets them, and the simulator only stores them.
 pub type WorkloadParams = BTreeMap<String, String>;
 
-pub(crate) mod compat;
-#[doc(hidden)]
-pub use compat::require_progress_under_load;
-pub(crate) use compat::take_size;
+/// Makes an overload violate liveness in a run with these drawn parameters.
+pub fn require_progress_under_load(params: &mut WorkloadParams) {
+    params.insert("liveness.promise".to_owned(), "under-load".to_owned());
+}
+
+/// Takes the size of the cluster out of the parameters that were drawn for a seed, if the algorithm chose
+/// one.
+pub(crate) fn take_size(params: &mut WorkloadParams) -> Option<u32> {
+    params.remove("cluster.nodes")?.parse().ok()
+}
 
 /// Settings with this prefix tune the coverage-guided search, and do not affect ordinary simulations.
 pub(crate) const SEARCH_PREFIX: &str = "search.";

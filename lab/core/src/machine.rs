@@ -14,7 +14,7 @@ use synod_protocol::{
 use synod_protocol_codec as codec;
 use synod_simulator::{Draws, Site};
 
-use crate::{Entry, Listing, ModelCheck, explore::Explored, readable};
+use crate::{Entry, ModelCheck, explore::Explored, readable};
 
 mod checks;
 #[doc(hidden)]
@@ -127,11 +127,12 @@ fn example_command<M: Workload>(is_read: bool) -> Option<M::Command> {
 
 /// Returns an algorithm's entry in the registry of a command-line program that has several: see
 /// `synod::machine::main_of`.
-pub const fn listing<A: Replication>() -> Listing {
-    Listing {
+pub const fn listing<A: Replication>() -> Entry {
+    Entry {
+        has_own_machine: true,
         #[cfg(feature = "nodes")]
         restorable: A::RESTORABLE,
-        ..Listing::of(Entry::of::<A>(A::ABOUT).with_model_checking::<A>())
+        ..Entry::of::<A>(A::ABOUT).with_model_checking::<A>()
     }
 }
 

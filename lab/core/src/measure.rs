@@ -83,7 +83,7 @@ pub fn table(
     let run = |number| {
         let (value, seed) = value_and_seed(number);
         let (config, node_config) = checked_config(value, seed)?;
-        subject.measure_run(&config, &node_config, plan.bytes).map_err(|error| error.to_string())
+        (subject.measure_run)(&config, &node_config, plan.bytes).map_err(|error| error.to_string())
     };
 
     let mut rows = Vec::new();

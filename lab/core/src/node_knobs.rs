@@ -36,7 +36,7 @@ pub fn with_corrected_names(
     overrides: impl IntoIterator<Item = Override>,
 ) -> Vec<Override> {
     let node_config =
-        subject.default_node_settings(&Config { nodes: subject.least_nodes.max(3), ..Config::new(0) });
+        (subject.default_node_settings)(&Config { nodes: subject.min_nodes.max(3), ..Config::new(0) });
     let corrected = |(name, value): Override| {
         let Some(field) = name.strip_prefix(PREFIX).filter(|path| !path.contains('.')) else {
             return (name, value);
@@ -44,7 +44,7 @@ pub fn with_corrected_names(
         let load = WorkloadParams::from([(field.to_owned(), value.clone())]);
         // `KnobError::Load` means that the workload has no such parameter. Any other result shows that it
         // knows the name.
-        let is_workload_param = !matches!(subject.validate_workload(&load), Err(KnobError::Load { .. }));
+        let is_workload_param = !matches!((subject.validate_workload)(&load), Err(KnobError::Load { .. }));
         match node_config.get(field) {
             None if is_workload_param => (format!("load.{field}"), value),
             _ => (name, value),
@@ -62,7 +62,7 @@ pub fn defaults_with_overrides(
     run: &Config,
     overrides: &[Override],
 ) -> Result<Json, String> {
-    with_overrides(subject, subject.default_node_settings(run), run.nodes, overrides)
+    with_overrides(subject, (subject.default_node_settings)(run), run.nodes, overrides)
 }
 
 /// Applies the `node.*` settings among `overrides` to `node_config`, and validates the result for a cluster
@@ -93,14 +93,13 @@ pub fn apply(
         let setting = (path.to_owned(), value.clone());
         // Each edit must leave the JSON readable as the algorithm's configuration. Conflicts are checked
         // after the loop.
-        if let Err(reason) = set_field(subject.read_node, &mut node_config, path, value.trim()) {
+        if let Err(reason) = set_field(subject.parse_node_settings, &mut node_config, path, value.trim()) {
             return Err(InvalidSettings { blamed: vec![setting], reason });
         }
         applied.push(setting);
     }
 
-    subject
-        .validate_node_settings(&node_config, nodes)
+    (subject.validate_node_settings)(&node_config, nodes)
         .map_err(|reason| InvalidSettings { blamed: applied, reason })?;
     Ok(node_config)
 }

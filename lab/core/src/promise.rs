@@ -12,7 +12,7 @@ use synod_linearizability::{
     self as lin, DataType, HistoryError, Op, Operation, Output,
     transactions::{self, Anomaly, Level, Model, Report, Transaction, TransactionHistory},
 };
-use synod_protocol::{ClientId, Node, Time, compat};
+use synod_protocol::{ClientId, Node, Time};
 use synod_simulator::ClientCall;
 
 pub(crate) mod anomalies;
@@ -401,9 +401,7 @@ impl History {
                         history.len()
                     )),
                     lin::Verdict::NotLinearizable(violation) => Judged::Broken(violation.to_string()),
-                    lin::Verdict::Unknown { why, .. } => {
-                        Judged::Undecided(compat::undecided_text(&why.to_string()))
-                    }
+                    lin::Verdict::Unknown { why, .. } => Judged::Undecided(why.to_string()),
                     other => Judged::Undecided(format!("{other:?}")),
                 }
             }

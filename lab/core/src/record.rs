@@ -170,32 +170,31 @@ struct Recorder<'a, N: Node> {
 
 impl<N: Node> Recorder<'_, N> {
     fn record(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), RecordError> {
-        let fault_event = step.fault_event(nodes);
         if let Some(excerpt) = &mut self.excerpt
             && !excerpt.keeps(step.number)
         {
             self.left_out += 1;
-            self.faults.extend(fault_event.as_deref().map(|event| (step.at, event.clone())));
+            self.faults.extend(step.what.fault_event().map(|event| (step.at, event.clone())));
             // This is the last step of a gap, so the trace now gets the gap's length and the faults within
             // it.
             if excerpt.keeps(step.number + 1) {
                 let left_out = std::mem::take(&mut self.left_out);
-                self.writer.leave_out_with_faults(left_out, nodes, &std::mem::take(&mut self.faults))?;
+                self.writer.leave_out_until(left_out, nodes, &std::mem::take(&mut self.faults))?;
             }
             if let Some(span_builder) = &mut self.span_builder {
-                span_builder.leave_out_with_fault(step, fault_event.as_deref());
+                span_builder.leave_out(step);
             }
             return Ok(());
         }
 
         self.steps += 1;
         let before = self.writer.written();
-        self.writer.step_with_fault(step, fault_event.as_deref())?;
+        self.writer.step(step)?;
         if let Some(excerpt) = &mut self.excerpt {
             excerpt.wrote(self.writer.written() - before);
         }
         if let Some(span_builder) = &mut self.span_builder {
-            span_builder.step_with_fault(step, fault_event.as_deref())?;
+            span_builder.step(step)?;
         }
         Ok(())
     }

@@ -7,7 +7,6 @@
 use std::{cell::RefCell, io::BufRead};
 
 use serde_json::Value as Json;
-use synod_model_check::Counts;
 use synod_protocol::Time;
 use synod_simulator::{Config, ConfigError, Journal, QueueKind, Scenario, ScenarioError};
 use synod_telemetry::trace_file::{Header, Reader, TraceFileError};
@@ -17,10 +16,7 @@ use crate::conform::recorded;
 use crate::{
     conform::Conforms,
     counterexample::search::{self, Found},
-    explore::{
-        self, CheckReport, Explored, OptionError, Options,
-        check::{Check, ModelChecker},
-    },
+    explore::{self, Explored, check::Check},
     film,
     record::{self, RecordError, RecordOptions, Recorded},
     run::{self, Run, RunError},
@@ -49,8 +45,14 @@ pub struct Entry {
     pub subject: Subject,
     /// A one-line description.
     pub about: &'static str,
+    /// Other spellings of its name that the command line accepts.
+    pub other_names: &'static [&'static str],
+    /// Whether the algorithm replicates a user's state machine, in place of the key–value store.
+    pub has_own_machine: bool,
     /// Returns the defaults of `synod run`.
-    pub usual: fn() -> RunDefaults,
+    pub run_defaults: fn() -> RunDefaults,
+    /// The scenario of `synod run --lecture`, as TOML.
+    pub lecture: &'static str,
     /// Parses a scenario (a fault-injection script) with the algorithm's predicates and message kinds.
     pub scenario: fn(&str) -> Result<Scenario, ScenarioError>,
     /// Simulates and checks one run, as `synod run` does.
@@ -78,6 +80,9 @@ pub struct Entry {
     /// The functions for running real nodes.
     #[cfg(feature = "nodes")]
     pub real: crate::real::Real,
+    /// The functions that restore a real cluster from a backup, or `None` if the algorithm has no backups.
+    #[cfg(feature = "nodes")]
+    pub restorable: Option<crate::restore::Restorable>,
 }
 
 /// A spec, and how a recorded run becomes actions of it.
@@ -93,10 +98,13 @@ pub struct Spec {
 impl Entry {
     /// Creates the entry of an algorithm, with a one-line description.
     pub const fn of<A: Simulated>(about: &'static str) -> Entry {
-        let entry = Entry {
+        Entry {
             subject: Subject::of::<A>(),
             about,
-            usual: A::run_defaults,
+            other_names: &[],
+            has_own_machine: false,
+            run_defaults: A::run_defaults,
+            lecture: A::LECTURE,
             scenario: scenario::<A>,
             run: run::run::<A>,
             record: record::record::<A>,
@@ -113,56 +121,26 @@ impl Entry {
                     Ok(simulation::<A>(config, random_node_config::<A>(config), observer)?.on(queue))
                 })
             },
-            check: None,
+            // Until `with_model_checking` adds the algorithm's own scopes, `synod check` explores one default
+            // scope.
+            check: Some(explore::default_model_checker::<A>()),
             spec: None,
             contestant: None,
             #[cfg(feature = "nodes")]
             real: crate::real::Real::of::<A>(),
-        };
-
-        // Until `with_model_checking` adds the algorithm's own scopes, `synod check` explores one default
-        // scope.
-        entry.with_model_checker(explore::default_model_checker::<A>())
-    }
-
-    /// Installs both forms of a model checker. `run` returns the full report, and `public.explore` the older
-    /// result of the released API. Users may overwrite `Entry::check`, so the subject keeps the original
-    /// `explore`, and calls `run` only while the two are equal.
-    const fn with_model_checker(mut self, checker: ModelChecker) -> Entry {
-        self.subject.set_model_checker(Some((checker.run, checker.public.explore)));
-        Entry { check: Some(checker.public), ..self }
+            #[cfg(feature = "nodes")]
+            restorable: None,
+        }
     }
 
     /// Disables `synod check`, for an algorithm that has too many states even with a few calls.
-    pub const fn unexplored(mut self) -> Entry {
-        self.subject.set_model_checker(None);
+    pub const fn unexplored(self) -> Entry {
         Entry { check: None, ..self }
     }
 
     /// Adds the algorithm's own scopes (small clusters with their fault budgets) for `synod check`.
     pub const fn with_model_checking<A: Explored>(self) -> Entry {
-        self.with_model_checker(model_checker::<A>())
-    }
-
-    /// Model-checks one scope. Returns `None` if the algorithm has no [`check`](Entry::check).
-    #[doc(hidden)]
-    pub fn model_check(
-        &self,
-        options: &Options,
-        should_continue: &(dyn Fn(Counts) -> bool + Sync),
-    ) -> Option<Result<CheckReport, OptionError>> {
-        self.model_check_with(options, explore::ExtraOptions::default(), should_continue)
-    }
-
-    /// Does the same with further options.
-    #[doc(hidden)]
-    pub fn model_check_with(
-        &self,
-        options: &Options,
-        extra: explore::ExtraOptions,
-        should_continue: &(dyn Fn(Counts) -> bool + Sync),
-    ) -> Option<Result<CheckReport, OptionError>> {
-        Some(self.subject.model_check(self.check?.explore, options, extra, should_continue))
+        Entry { check: Some(model_checker::<A>()), ..self }
     }
 
     /// Adds the spec against which `synod conform` checks the algorithm's runs.
@@ -190,36 +168,11 @@ impl Entry {
 
 /// Builds the functions that list the algorithm's scopes, check one, and serve its states in stateright's web
 /// Explorer.
-const fn model_checker<A: Explored>() -> ModelChecker {
-    let public = Check {
+const fn model_checker<A: Explored>() -> Check {
+    Check {
         scopes: explore::scopes::<A>,
         explore: explore::explore::<A>,
         #[cfg(feature = "stateright")]
         serve: explore::serve::<A>,
-    };
-    ModelChecker { run: explore::model_check_with::<A>, public }
-}
-
-/// The [`Entry`] of a built-in algorithm, with its aliases and its support for backups.
-#[derive(Clone, Copy, Debug)]
-pub struct Listing {
-    /// The algorithm.
-    pub entry: Entry,
-    /// Other spellings that the command line accepts.
-    pub other_names: &'static [&'static str],
-    /// The functions that restore a real cluster from a backup, or `None` if the algorithm has no backups.
-    #[cfg(feature = "nodes")]
-    pub restorable: Option<crate::restore::Restorable>,
-}
-
-impl Listing {
-    /// Lists an entry under its own name only.
-    pub const fn of(entry: Entry) -> Listing {
-        Listing {
-            entry,
-            other_names: &[],
-            #[cfg(feature = "nodes")]
-            restorable: None,
-        }
     }
 }

@@ -66,10 +66,10 @@ fn format_range(&Range { start, end }: &Range<Duration>) -> String {
 }
 
 impl<N: Node> Observer<N> for ShortTimers {
-    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         if !self.is_healed {
             // The first announced phase is the liveness phase, which begins by healing the cluster.
-            self.is_healed = matches!(step.fault_event(nodes).as_deref(), Some(FaultEvent::Phase(_)));
+            self.is_healed = matches!(step.what.fault_event(), Some(FaultEvent::Phase(_)));
             return Ok(());
         }
         for effect in step.what.effects() {

@@ -4,8 +4,8 @@ use std::{cell::RefCell, time::Duration};
 
 use serde::Serialize;
 use serde_json::{Map, Value};
-use synod_protocol::{Observer as _, Time, Violation};
-use synod_simulator::{Config, ConfigError, Counting, Counts, Liveness, LivenessGoal, Tally};
+use synod_protocol::{Observer as _, Time, Violation, verdicts::Verdicts};
+use synod_simulator::{Config, ConfigError, Counting, Counts, LinkUsage, Liveness, LivenessGoal, Tally};
 use thiserror::Error;
 
 pub use crate::configure::configure;
@@ -17,16 +17,23 @@ use crate::{
     series::SeriesRecorder,
     simulated::{Simulated, safety_checks, simulation},
     subject::{Subject, latency_ns, node_config_from_json},
-    summary::{FaultPeriods, RunSummary, SummaryCollector, WithFirstEvents},
+    summary::{FaultPeriods, LongestOutage, RunSummary, SummaryCollector, WithFirstEvents},
     verdict::{Properties, RunEnd, liveness},
 };
 
-mod compat;
-use compat::RunFindings;
-
 /// The results of a run.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct Run {
+    /// The verdict on each property: the invariants, the clients' consistency guarantee, liveness, and
+    /// convergence.
+    pub verdicts: Verdicts,
+    /// The longest outage while faults were injected, or `None` if no client called in that time.
+    pub longest_outage: Option<LongestOutage>,
+    /// Whether the limit on steps ended the run.
+    pub reached_step_limit: bool,
+    /// What the busiest link has carried, or `None` if the run has no slow links.
+    pub link_usage: Option<LinkUsage>,
     /// The notable events of the run, with their times.
     pub story: RunSummary,
     /// The algorithm's own statistics, such as Raft's elections.
@@ -114,7 +121,7 @@ pub fn spread_calls(config: &mut Config) {
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
     // After the heal, `operations` calls must succeed within a deadline. The pause is capped so that, with
     // these calls shared among the clients, the pauses take at most half of that time.
-    let LivenessGoal { operations, within } = config.liveness;
+    let LivenessGoal { operations, within, .. } = config.liveness;
     let longest = within.mul_f64(f64::from(config.clients) / (2 * operations.max(1)) as f64);
     config.client.think = Duration::ZERO..think.min(longest).min(Duration::from_secs(10));
 }
@@ -173,8 +180,7 @@ pub fn run<A: Simulated>(
     }
 
     let outage = simulation.longest_outage();
-    let finished = simulation.finish();
-    let outcome = &finished.outcome;
+    let outcome = simulation.outcome();
     let ((WithFirstEvents { collector, .. }, (mut coverage, time_series)), (diagnostics, (invariants, _))) =
         observers.into_inner();
     let (fault_periods, short_timers) = diagnostics;
@@ -194,23 +200,21 @@ pub fn run<A: Simulated>(
         anomalies::judge(&history, promise.property(), promise.expected_anomalies, CHECKER_STEPS);
     anomalies.tally(&mut coverage.tally);
 
-    let findings = RunFindings {
-        verdicts: properties.verdicts(&RunEnd::of(config, &finished), Some(&history_verdict), &|name| {
-            invariants.not_checked(name)
-        }),
-        longest_outage: outage.map(|period| fault_periods.explain(period, config)),
-        reached_step_limit: config.reached_step_limit(&outcome.counts, outcome.end),
-        link_usage: finished.link_usage,
-    };
+    let why_not_checked = |name: &str| invariants.not_checked(name);
+    let verdicts =
+        properties.verdicts(&RunEnd::of(config, &outcome), Some(&history_verdict), &why_not_checked);
 
-    let outcome = finished.outcome;
     let mut after_the_heal = liveness::describe::<A>(config, &outcome);
     // An overloaded cluster served calls after the heal only once the load had stopped.
     if outcome.liveness.is_stuck() || outcome.liveness.is_overloaded(&config.liveness) {
         after_the_heal.extend(short_timers.hint(config, node_settings).map(|hint| format!("; {hint}")));
     }
 
-    let run = Run {
+    Ok(Run {
+        verdicts,
+        longest_outage: outage.map(|period| fault_periods.explain(period, config)),
+        reached_step_limit: config.reached_step_limit(&outcome.counts, outcome.end),
+        link_usage: outcome.link_usage,
         story: events_summary,
         summary: algorithm_summary.summary(),
         summary_line: algorithm_summary.in_a_line(),
@@ -226,10 +230,7 @@ pub fn run<A: Simulated>(
         idle_rules: outcome.idle_rules,
         trace_hash: outcome.trace_hash,
         end: outcome.end,
-    };
-    // The released `Run` cannot gain fields, so the findings are stored inside `story`. Accessors such as
-    // `Run::verdicts` read them.
-    Ok(run.with_findings(findings))
+    })
 }
 
 #[cfg(test)]

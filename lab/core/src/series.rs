@@ -162,7 +162,7 @@ impl<N: Node> SeriesRecorder<N> {
 }
 
 impl<N: Node> Observer<N> for SeriesRecorder<N> {
-    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         let builder = &mut self.builder;
         if !builder.advance(step.at) {
             return Ok(());
@@ -174,7 +174,7 @@ impl<N: Node> Observer<N> for SeriesRecorder<N> {
                     builder.client_counts.add(ANSWERS, 1);
                 }
             }
-            _ if let Some(event) = step.fault_event(nodes) => builder.on_fault(step.at, &event),
+            _ if let Some(event) = step.what.fault_event() => builder.on_fault(step.at, &event),
             (StepKind::Booted { .. }, Place::Node(node)) => builder.outages.set_up(node, true),
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
                 builder.outages.set_up(node, false)

@@ -65,7 +65,7 @@ impl Settings {
 
         // Add Byzantine nodes only if the settings ask for them.
         let draws_byzantine_by_default = false;
-        algorithm.table().byzantine.plan(&mut config, draws_byzantine_by_default);
+        algorithm.byzantine.plan(&mut config, draws_byzantine_by_default);
         config.check().map_err(|error| error.to_string())?;
         Ok((config, node_config))
     }
@@ -159,7 +159,7 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
 
     // Only the algorithm can parse its workload parameters, so any word such as `n7` counts as the name of a
     // node.
-    for (name, value) in config.workload() {
+    for (name, value) in &config.load {
         let words = value.split(|c: char| !c.is_alphanumeric());
         let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
         let highest_node_id = config.nodes_and_twins();

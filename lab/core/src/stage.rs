@@ -90,11 +90,11 @@ fn trace_header(algorithm: &str, session: &Counterexample) -> Header {
 struct TraceSink<'a>(Option<Writer<&'a mut dyn Write>>);
 
 impl<N: Node> Observer<N> for TraceSink<'_> {
-    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         let Some(writer) = &mut self.0 else { return Ok(()) };
         // The output refuses further writes once it has all the steps that it needs. An observer can stop the
         // run only by returning a violation.
-        let written = writer.step_with_fault(step, step.fault_event(nodes).as_deref());
+        let written = writer.step(step);
         written.map_err(|_| Violation::new("Recording", "no further step is needed"))
     }
 }

@@ -5,30 +5,31 @@
 //! `Config`, and those of the nodes as `Json`.
 //!
 //! A seed has one timed run, in virtual time, and several untimed runs, which are lists of actions such as
-//! deliveries and crashes. The names of the fields are released API: `seed` makes the timed run, `moves` the
-//! untimed ones, and `stage` serves the debugger.
+//! deliveries and crashes.
 use std::{cell::RefCell, io::Write, time::Duration};
 
 use serde_json::Value as Json;
 use synod_film::FindInterpreter;
-use synod_protocol::{ConfigOf, Observer, Violation, verdicts::Verdicts};
+use synod_protocol::{ClientId, ConfigOf, NodeId, Observer, Violation, verdicts::Verdicts};
 use synod_simulator::{
     Config, ConfigError, Counting, Draws, DynObserver, Fault, KnobError, Liveness, Site, Tally, Tolerance,
-    deviations, from_json,
+    deviations, from_json, untimed::Searched,
 };
 
 use crate::{
-    byzantine,
-    data::{AutoSteps, Counterexample, Found, Line, Replayed, Scene, Shrunk, Until},
+    byzantine::{self, ByzantineModel},
+    data::{
+        AutoSteps, ConvertedSteps, Counterexample, Found, Line, Replayed, Scene, Shrunk, Until, live::Cluster,
+    },
     load::WorkloadParams,
+    promise::Scale,
     simulated::{
-        self, Simulated, adapted_to_faults, new_config, safety_checks, simulation, to_json, with_hooks,
+        self, Mixing, Simulated, adapted_to_faults, new_config, safety_checks, simulation, to_json,
+        with_hooks,
     },
     verdict::{CheckedRun, OVERLOADED, Properties, RunResult},
 };
 
-pub(crate) mod compat;
-pub(crate) mod table;
 mod sample;
 pub use sample::Sample;
 pub(crate) use sample::{latency_ns, sample};
@@ -43,67 +44,126 @@ pub struct Subject {
     /// The algorithm's name on the command line.
     pub name: &'static str,
     /// The path of its type, for tests that are generated.
-    pub path: fn() -> &'static str,
+    pub type_path: fn() -> &'static str,
     /// The fault classes that are injected by default.
     pub faults: &'static [Fault],
     /// The smallest cluster that works.
-    pub least_nodes: u32,
+    pub min_nodes: u32,
     /// The time within which calls should succeed after the faults end: [`Simulated::SERVES_WITHIN`].
     pub serves_within: Duration,
     /// Says which failures a cluster of this size survives under this workload:
     /// [`Simulated::tolerance_under`].
-    pub tolerance: fn(&WorkloadParams, u32) -> Tolerance,
-    /// Draws the Byzantine nodes of a run, and holds the private functions of the algorithm.
-    pub liars: compat::Traits,
+    pub fault_tolerance: fn(&WorkloadParams, u32) -> Tolerance,
+    /// Says how many Byzantine nodes the algorithm tolerates, and which nodes are always correct.
+    pub byzantine: ByzantineModel,
+    /// Says which settings the nodes of one run may differ in.
+    pub mixing: Mixing,
+    /// Says at which scale the algorithm promises progress with large values, if it does.
+    pub large_values: fn() -> Option<Scale>,
+    /// The reason why sweeps make no untimed runs of this algorithm, if they make none.
+    pub why_only_timed: Option<&'static str>,
+    /// The crate with the adapter, if the algorithm is a third-party library. A generated regression test calls
+    /// the function `cluster` at its root, because all libraries share one type of algorithm.
+    pub adapter_crate: Option<&'static str>,
     /// Rejects workload parameters that the algorithm does not know.
-    pub check_load: fn(&WorkloadParams) -> Result<(), KnobError>,
+    pub validate_workload: fn(&WorkloadParams) -> Result<(), KnobError>,
     /// Draws a seed's workload parameters ([`Simulated::random_workload`]), and overrides of the size
-    /// thresholds in the algorithm's code. The result is meant for [`Config::load`].
-    pub drawn_load: fn(u32, &mut Draws) -> WorkloadParams,
+    /// thresholds in the algorithm's code. The result is meant for [`Config::set_load`].
+    pub random_workload: fn(u32, &mut Draws) -> WorkloadParams,
 
     /// Returns the default node settings for this run.
-    pub node: fn(&Config) -> Json,
+    pub default_node_settings: fn(&Config) -> Json,
     /// The settings of the nodes that the seed draws.
-    pub drawn_node: fn(&Config) -> Json,
+    pub random_node_settings: fn(&Config) -> Json,
     /// Adapts settings of the nodes from a cluster of the first size to one of the second.
-    pub resized: fn(node_config: &Json, old_size: u32, new_size: u32) -> Json,
+    pub resized_node_settings: fn(node_config: &Json, old_size: u32, new_size: u32) -> Json,
     /// Checks whether settings of the nodes can be read, and says why not.
-    pub read_node: fn(&Json) -> Result<(), String>,
+    pub parse_node_settings: fn(&Json) -> Result<(), String>,
     /// Checks whether a cluster of this size works with these settings, and says why not.
-    pub validate: fn(&Json, u32) -> Result<(), String>,
+    pub validate_node_settings: fn(&Json, u32) -> Result<(), String>,
     /// How many nodes must be up to serve, if the settings decide that.
-    pub needed: fn(&Json) -> Option<u32>,
+    pub nodes_needed_to_serve: fn(&Json) -> Option<u32>,
 
     /// Runs a seed of a sweep, with these settings of the nodes, or those that it draws.
-    pub seed: fn(&Config, Option<&Json>) -> Result<(RunResult, Tally), ConfigError>,
+    pub timed_run: fn(&Config, Option<&Json>) -> Result<TimedRun, ConfigError>,
     /// Makes the untimed runs of the seed, with its guided search if it has one, and returns what they
     /// violate.
-    pub moves: fn(&Config) -> Option<Violation>,
+    pub untimed_runs: fn(&Config, SearchProgress<'_>) -> Option<Violation>,
     /// Makes the same runs, and shrinks the violation that one ends in.
-    pub shrink_moves: fn(&Config) -> Option<Found>,
+    pub shrink_untimed_runs: fn(&Config) -> Option<Found>,
     /// Runs a configuration.
-    pub run: fn(&Config, &Json) -> Result<RunResult, ConfigError>,
+    pub simulate: fn(&Config, &Json) -> Result<RunResult, ConfigError>,
     /// Runs a configuration and measures it, with or without the bytes of its messages.
-    pub sample: fn(config: &Config, node_config: &Json, counts_bytes: bool) -> Result<Sample, ConfigError>,
+    pub measure_run:
+        fn(config: &Config, node_config: &Json, counts_bytes: bool) -> Result<Sample, ConfigError>,
     /// Runs a configuration, and returns one that lists the run's deviations from a fault-free run, such as
     /// late packets and crashes.
-    pub deviations: fn(&Config, &Json) -> Option<Config>,
+    pub record_deviations: fn(&Config, &Json) -> Option<Config>,
     /// Runs a configuration, and shrinks its list of actions.
-    pub shrink_run: fn(&Config, &Json) -> Shrunk,
+    pub shrink_timed_run: fn(&Config, &Json) -> Shrunk,
     /// Shrinks a list of actions.
     pub shrink_actions: fn(&Counterexample) -> Option<Found>,
     /// Parses the actions of a replay file. An error has the index of the line.
-    pub actions: fn(&[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)>,
+    pub parse_actions: fn(&[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)>,
     /// Plays the actions of a counterexample and then any automatic steps, and writes every step as a trace.
     /// The `Scene` says what can happen next, and each `Line` is an action in the form of a replay file.
-    pub stage: fn(&Counterexample, &AutoSteps, &mut dyn Write) -> (Scene, Vec<Line>),
+    pub play: fn(&Counterexample, &AutoSteps, &mut dyn Write) -> (Scene, Vec<Line>),
+    /// Boots the nodes of a run, and executes none of its actions. The `Counterexample` describes the run,
+    /// which need not fail.
+    pub boot_debugger: fn(&Counterexample) -> Box<dyn Cluster>,
+    /// Parses a request such as `x=1` into the action that sends it to a node. The error has examples.
+    pub parse_request: fn(ClientId, NodeId, &str) -> Result<Line, String>,
+    /// Formats an action as a person types it, if the action is a request.
+    pub format_request: fn(&Line) -> Option<String>,
+    /// Converts this many steps of a timed run to actions.
+    pub convert_steps: fn(&Config, &Json, u64) -> ConvertedSteps,
     /// The names of the properties that are checked in runs of nodes with these settings.
-    pub properties: fn(&Json) -> Vec<&'static str>,
+    pub property_names: fn(&Json) -> Vec<&'static str>,
     /// Finds the interpreter that adds to a timeline what the trace does not say, such as the roles of the
     /// nodes.
     pub interpreter: FindInterpreter,
     /// Replays a counterexample.
     pub replay: fn(&Counterexample, Until) -> Result<Replayed, ConfigError>,
+}
+
+/// Gets the counts of a guided search from time to time, and returns whether it may go on.
+pub type SearchProgress<'a> = &'a mut dyn FnMut(Searched) -> bool;
+
+impl Subject {
+    /// Turns the untimed runs and their shrinking off. Sweeps report the reason.
+    #[must_use]
+    pub fn without_untimed_runs(self, reason: &'static str) -> Subject {
+        Subject {
+            why_only_timed: Some(reason),
+            untimed_runs: |_, _| None,
+            shrink_untimed_runs: |_| None,
+            ..self
+        }
+    }
+
+    /// Removes the functions of the debugger, so that a test which only sweeps does not compile them.
+    #[must_use]
+    pub const fn without_debugger(self) -> Subject {
+        Subject {
+            play: |_, _, _| removed(),
+            boot_debugger: |_| removed(),
+            parse_request: |_, _, _| removed(),
+            format_request: |_| removed(),
+            convert_steps: |_, _, _| removed(),
+            ..self
+        }
+    }
+
+    /// Replays a counterexample into a trace, and returns its last state.
+    pub fn write_trace(&self, run: &Counterexample, trace: &mut dyn Write) -> Scene {
+        let no_further_steps = AutoSteps::default();
+        let (last_state, _actions) = (self.play)(run, &no_further_steps, trace);
+        last_state
+    }
+}
+
+fn removed() -> ! {
+    panic!("this function was removed from the `Subject`")
 }
 
 /// Selects the random stream for the nodes' settings, among the streams from which a seed draws its
@@ -152,21 +212,23 @@ fn run_with_liveness<A: Simulated, O: Observer<A::Node>>(
 ) -> Result<(RunResult, Verdicts, O, Liveness), ConfigError> {
     let properties = Properties::of::<A>(&node_config);
     let observers = RefCell::new((observer, safety_checks::<A>()));
-    let finished = simulation::<A>(config, node_config, &observers)?.run_to_end();
+    let outcome = simulation::<A>(config, node_config, &observers)?.run();
     let (observer, invariants) = observers.into_inner();
 
     // This checks the clients' history, and gives each property its verdict.
-    let CheckedRun { ended, verdicts, .. } =
-        CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
-    Ok((ended, verdicts, observer, finished.outcome.liveness))
+    let CheckedRun { ended, verdicts } =
+        CheckedRun::of::<A>(config, &properties, &outcome, &|name| invariants.not_checked(name));
+    Ok((ended, verdicts, observer, outcome.liveness))
 }
 
 /// The result of a seed's timed run.
-pub(crate) struct TimedRun {
-    pub(crate) ended: RunResult,
-    pub(crate) verdicts: Verdicts,
+pub struct TimedRun {
+    /// How the run ended.
+    pub ended: RunResult,
+    /// The verdict on each property.
+    pub verdicts: Verdicts,
     /// How often the run reached each coverage goal.
-    pub(crate) goals: Tally,
+    pub goals: Tally,
 }
 
 /// Runs a seed of a sweep. The history is checked at the end, because checking it online would cost a third

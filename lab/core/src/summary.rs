@@ -18,7 +18,6 @@
 //! - `leaders` remembers elections (`Leaders`, `Elected`), so that a line can name a leader's voters.
 //! - `outage` reports the `LongestOutage`, with the faults that were active in it (`FaultPeriods`).
 //! - `waits` finds the call that waited longest across a change of leader (`Waits`).
-pub(crate) mod compat;
 mod first_events;
 mod leaders;
 mod outage;
@@ -184,7 +183,7 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let line = match (&step.what, step.place) {
             (StepKind::Fault { .. }, _) => {
-                step.fault_event(nodes).map(|event| fault_line(&event, &|id| nodes.get(id).is_some()))
+                step.what.fault_event().map(|event| fault_line(&event, &|id| nodes.get(id).is_some()))
             }
             (StepKind::Crashed { .. }, Place::Node(node)) => Some(Line::new(format!("{node} crashes"))),
             // A boot at time zero is the start of the run, not a restart.
@@ -248,9 +247,6 @@ pub struct RunSummary {
     series: Series,
     /// The extra lines for `--lecture`: the first minor events of each kind after each fault.
     first_events: first_events::FirstEvents,
-    /// The verdicts and other results of the run. They are stored here because the released `Run` cannot gain
-    /// a field.
-    pub(crate) run_findings: compat::RunFindings,
 }
 
 /// The maximum number of lines that are printed in full. A longer summary shows only its beginning and its

@@ -18,7 +18,7 @@ use std::{
 
 use serde_json::{Map, Value};
 use synod_protocol::verdicts::Verdicts;
-use synod_simulator::{Config, ConfigError, Fault, Tally as GoalCounts, panic_place};
+use synod_simulator::{Config, ConfigError, Fault, Tally as GoalCounts};
 use tracing::dispatcher::with_default;
 
 use crate::{
@@ -100,6 +100,8 @@ impl Progress for () {
 pub struct Swept {
     /// The totals of the seeds that ran.
     pub tally: Tally,
+    /// In how many seeds each property was checked.
+    pub coverage: Coverage,
     /// The seed whose configuration was invalid, with the reason.
     pub refused: Option<(u64, ConfigError)>,
 }
@@ -111,16 +113,6 @@ pub fn sweep(
     interrupted: &AtomicBool,
     progress: &mut dyn Progress,
 ) -> Swept {
-    sweep_with_coverage(subject, options, interrupted, progress).0
-}
-
-/// Sweeps as [`sweep`] does, and also returns in how many seeds each property was checked.
-pub fn sweep_with_coverage(
-    subject: &Subject,
-    options: &Options,
-    interrupted: &AtomicBool,
-    progress: &mut dyn Progress,
-) -> (Swept, Coverage) {
     let mut coverage = Coverage::default();
     let faults = options.faults.iter().map(ToString::to_string).collect();
     let mut tally =
@@ -157,10 +149,10 @@ pub fn sweep_with_coverage(
         };
 
         // Only the first of the seeds with the same failure is reported.
-        let is_new = run.violation.as_ref().is_some_and(|violation| {
-            let kind = (&*violation.property, panic_place(violation.message()));
-            tally.violated.iter().all(|other| other.kind() != kind)
-        });
+        let is_new = run
+            .violation
+            .as_ref()
+            .is_some_and(|violation| !tally.violated.iter().any(|other| other.violation.is_same(violation)));
         let should_stop = run.violation.is_some() && !options.keep_going;
         coverage.add(seed, &verdicts);
         tally.add(run);
@@ -181,13 +173,13 @@ pub fn sweep_with_coverage(
     if tally.runs > 0 && options.overrides.set.is_empty() && options.overrides.scenario.is_none() {
         // Each property that the default settings guarantee gets an entry, so that the report also lists one
         // that no seed has checked.
-        let default = Config { nodes: (subject.least_nodes).max(5), ..Config::new(0) };
-        let default_node_config = subject.default_node_settings(&default);
-        for property in subject.property_names(&default_node_config) {
+        let default = Config { nodes: (subject.min_nodes).max(5), ..Config::new(0) };
+        let default_node_config = (subject.default_node_settings)(&default);
+        for property in (subject.property_names)(&default_node_config) {
             coverage.entry(property);
         }
     }
-    (Swept { tally, refused }, coverage)
+    Swept { tally, coverage, refused }
 }
 
 /// The coverage goal under which a sweep counts the seeds that add a run with large values.
@@ -204,7 +196,7 @@ fn run_seed(
     // This is `None` unless the user's overrides change the node settings that the seed draws.
     let node_config = options.overrides.node(subject, &config)?;
     let TimedRun { ended: result, mut verdicts, mut goals } =
-        logged(Some(seed), "timed", || subject.timed_run(&config, node_config.as_ref()))?;
+        logged(Some(seed), "timed", || (subject.timed_run)(&config, node_config.as_ref()))?;
 
     // Anomalies that the algorithm permits are counted as coverage goals.
     result.anomalies.tally(&mut goals);
@@ -225,7 +217,7 @@ fn run_seed(
 
     // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
     if determinism::is_run_twice(seed, options.seeds)
-        && subject.timed_run(&config, node_config.as_ref())?.ended.trace_hash != trace_hash
+        && (subject.timed_run)(&config, node_config.as_ref())?.ended.trace_hash != trace_hash
     {
         violation = Some(determinism::violation(subject));
     }
@@ -235,7 +227,7 @@ fn run_seed(
     {
         // This fails only if a guided search is interrupted.
         let searched = searches::run_and_count(seed, monitor, &mut counts, |progress| {
-            logged(Some(seed), "untimed", || subject.untimed_runs(&config, progress))
+            logged(Some(seed), "untimed", || (subject.untimed_runs)(&config, progress))
         });
         let Ok(found) = searched else { return Ok(None) };
         violation = found;
@@ -245,9 +237,9 @@ fn run_seed(
         && let Some(mixed) = options.mixed_config(subject, &config)
     {
         // A mixed run starts with the timed run's node settings, and gives nodes new values as it goes.
-        let old_node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
+        let old_node_config = node_config.unwrap_or_else(|| (subject.random_node_settings)(&config));
         let TimedRun { ended: result, .. } =
-            logged(Some(seed), "mixed", || subject.timed_run(&mixed, Some(&old_node_config)))?;
+            logged(Some(seed), "mixed", || (subject.timed_run)(&mixed, Some(&old_node_config)))?;
         violation = result.violation;
         is_undecided |= result.is_undecided;
     }
@@ -256,7 +248,7 @@ fn run_seed(
         && let Some((large, node_config)) = options.large_values_run(subject, &config)?
     {
         let TimedRun { ended: result, .. } =
-            logged(Some(seed), "large values", || subject.timed_run(&large, Some(&node_config)))?;
+            logged(Some(seed), "large values", || (subject.timed_run)(&large, Some(&node_config)))?;
         violation = result.violation;
         is_undecided |= result.is_undecided;
         goals.reach(LARGE_VALUES);
@@ -320,7 +312,7 @@ pub fn reports(
     for violated in violated {
         let seed = violated.seed;
         // The kind is the property and, for a panic, its source line.
-        let kind = violated.kind();
+        let kind = (&violated.violation.property, violated.violation.location());
         if reported_kinds.contains(&kind) || reported_kinds.len() == MAX_REPORTS {
             continue;
         }
@@ -360,7 +352,7 @@ impl Report {
     pub fn of(subject: &Subject, options: &Options, folder: &Path, seed: u64) -> Option<Report> {
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let node_config = options.overrides.node(subject, &config).ok()?;
-        let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
+        let node_config = node_config.unwrap_or_else(|| (subject.random_node_settings)(&config));
 
         // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the
         // untimed runs, the mixed run, the run with large values.

@@ -18,9 +18,8 @@ use synod_simulator::{
 
 use crate::{
     counterexample::search::{Found, SHRINK_BUDGET, shrink},
-    load::compat::UntimedLimits,
     simulated::{Simulated, why_only_timed},
-    subject::table::SearchProgress,
+    subject::SearchProgress,
 };
 
 mod setup;
@@ -52,7 +51,7 @@ fn first_failure<A: Simulated>(config: &Config, progress: SearchProgress<'_>) ->
         return None;
     }
     // The sweep's options may ask only for the runs in which a replaced disk boots again.
-    if UntimedLimits::of(config).only_old_disk {
+    if config.sweep.only_old_disk {
         return old_disk::<A>(config);
     }
     walks::<A>(config)
@@ -129,7 +128,7 @@ fn old_disk<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let draws = &mut setup_draws(config, OLD_DISK_KEY, 0);
     let default_share = || if A::deployment().old_disks_return { OLD_DISK_SHARE } else { 0.0 };
     if !Setup::<A>::may_lose_disks(config)
-        || draws.unit() >= config.extra().old_disk_share.unwrap_or_else(default_share)
+        || draws.unit() >= config.sweep.old_disk_share.unwrap_or_else(default_share)
     {
         return None;
     }

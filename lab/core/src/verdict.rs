@@ -6,11 +6,10 @@
 use std::time::Duration;
 
 use synod_protocol::{
-    ConfigOf, Node, NodeId, Nodes, Time, Violation, compat, failure::Failure, liars::Liars, majority,
-    verdicts::Verdicts,
+    ConfigOf, Node, NodeId, Nodes, Time, Violation, liars::Liars, majority, verdicts::Verdicts,
 };
 use synod_simulator::{
-    AVAILABILITY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, FinishedRun, Liveness,
+    AVAILABILITY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Liveness, Outcome,
     ReuseResponse, STABLE_LEADER, STANDSTILL, Tolerance,
     untimed::{self, Action, LivenessCheck, UntimedCluster, run_fault_free},
 };
@@ -87,8 +86,6 @@ pub struct RunResult {
 pub(crate) struct CheckedRun {
     pub(crate) ended: RunResult,
     pub(crate) verdicts: Verdicts,
-    /// The violation in `ended`, with its kind.
-    pub(crate) failure: Option<Failure>,
 }
 
 impl CheckedRun {
@@ -98,27 +95,26 @@ impl CheckedRun {
     pub(crate) fn of<A: Simulated>(
         config: &Config,
         properties: &Properties,
-        run: &FinishedRun<A::Node>,
+        outcome: &Outcome<A::Node>,
         why_not_checked: WhyNotChecked<'_>,
     ) -> CheckedRun {
-        let outcome = &run.outcome;
         let mut anomalies = Anomalies::default();
         // The history is checked only if no invariant was violated, and a lack of progress is reported only
         // if the history is not at fault.
         let history = outcome.violation.is_none().then(|| check_history::<A>(&outcome.calls, &mut anomalies));
-        let end = RunEnd::of(config, run);
+        let end = RunEnd::of(config, outcome);
         let was_cut_short = end.stopped.is_some();
         let mut verdicts =
             properties.verdicts(&end, history.as_ref().map(HistoryVerdict::result).as_ref(), why_not_checked);
 
-        let (failure, is_undecided) = match history {
-            None => (run.failure.clone(), false),
-            Some(HistoryVerdict::Violated(violation)) => (Some(violation.into()), false),
+        let (violation, is_undecided) = match history {
+            None => (outcome.violation.clone(), false),
+            Some(HistoryVerdict::Violated(violation)) => (Some(violation), false),
             Some(history) => (
-                liveness::failure::<A>(
+                liveness::violation::<A>(
                     &outcome.liveness,
                     &liveness::unanswered(config, outcome),
-                    run.link_usage,
+                    outcome.link_usage,
                 ),
                 matches!(history, HistoryVerdict::Undecided(_))
                     || matches!(outcome.liveness, Liveness::TooFewLeft { .. })
@@ -126,7 +122,6 @@ impl CheckedRun {
             ),
         };
 
-        let violation = failure.as_ref().map(Failure::violation).cloned();
         if let Some(violation) = &violation {
             verdicts.violate(violation);
         }
@@ -139,7 +134,7 @@ impl CheckedRun {
             end: outcome.end,
             anomalies,
         };
-        CheckedRun { ended, verdicts, failure }
+        CheckedRun { ended, verdicts }
     }
 }
 
@@ -183,13 +178,27 @@ fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut An
             // The first line of the message says what is wrong. Its line number and times refer to a history
             // file, and are removed.
             let first = message.lines().next().unwrap_or_default();
-            HistoryVerdict::Violated(Violation::new(
-                guarantee.property(),
-                compat::without_line_and_times(first),
-            ))
+            HistoryVerdict::Violated(Violation::new(guarantee.property(), without_line_and_times(first)))
         }
         Ok(Judged::Kept(_)) => HistoryVerdict::Consistent,
         Ok(Judged::Undecided(why)) => HistoryVerdict::Undecided(why),
+    }
+}
+
+/// Shortens the text of a `Judged::Broken`, such as `line 3: client 1 [5, 9]: get returned 1, …`. The
+/// line and the times refer to a history file, and mean nothing beside a diagram. Any other text stays as it
+/// is.
+fn without_line_and_times(text: &str) -> String {
+    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let rest = match text.strip_prefix("line ").and_then(|rest| rest.split_once(": ")) {
+        Some((line, rest)) if is_number(line) => rest,
+        _ => text,
+    };
+
+    let Some((before, after)) = rest.split_once(" [") else { return rest.to_owned() };
+    match after.split_once(']') {
+        Some((times, after)) if times.split(", ").all(is_number) => format!("{before}{after}"),
+        _ => rest.to_owned(),
     }
 }
 
@@ -298,8 +307,7 @@ impl<A: Simulated> UntimedChecker<A> {
         }
 
         let (liveness, actions) = run_fault_free(cluster, &expected);
-        let liveness_violation =
-            || liveness::failure::<A>(&liveness, &cluster.open_calls(), None).map(Failure::into_violation);
+        let liveness_violation = || liveness::violation::<A>(&liveness, &cluster.open_calls(), None);
         match cluster.violation().cloned().or_else(liveness_violation) {
             Some(violation) if cluster.leaves_nodes_down && is_liveness_failure(&violation) => {
                 (Some(Violation::new(NON_BLOCKING, violation.message())), actions)
@@ -313,7 +321,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     type Watch = Box<dyn Invariants<A::Node>>;
 
     /// Returns the smallest cluster that the shrinker may try.
-    fn least_nodes(&self) -> u32 {
+    fn min_nodes(&self) -> u32 {
         // A plan is made for one size, and a smaller cluster would tolerate fewer Byzantine nodes.
         let workload_fixes_size = || chooses_size(A::random_workload, self.nodes);
         if self.liars.is_empty() && !workload_fixes_size() { A::MIN_NODES } else { self.nodes }

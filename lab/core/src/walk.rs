@@ -32,8 +32,7 @@ pub fn walk(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let replay_to = |row: usize, inspected_node: Option<NodeId>| -> io::Result<Replayed> {
-        algorithm
-            .replay_until(counterexample, Until { row: Some(row), state: inspected_node })
+        (algorithm.replay)(counterexample, Until { row: Some(row), state: inspected_node })
             .map_err(io::Error::other)
     };
     // A diagram has a row for each step, and has fewer rows than were asked for if the counterexample ends

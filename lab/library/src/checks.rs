@@ -157,7 +157,7 @@ impl LiveMembers {
 impl Observer<Hosted> for LiveMembers {
     fn observe(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Result<(), Violation> {
         match (&step.what, step.place) {
-            _ if let Some(FaultEvent::Phase(phase)) = step.fault_event(nodes).as_deref() => {
+            _ if let Some(FaultEvent::Phase(phase)) = step.what.fault_event() => {
                 self.healed = match phase {
                     Phase::Liveness { healed, .. } => healed.iter().map(|id| (*id, Duration::ZERO)).collect(),
                     // Once the other nodes are back, the convergence check takes over.

@@ -368,13 +368,13 @@ impl Cluster {
     /// the table makes no untimed runs, and never shrinks a failure to a list of actions.
     fn subject(&self) -> Subject {
         const DEFAULT: Subject = Subject::of::<AnyLibrary>();
-        let least_nodes = self.sizes.iter().copied().min().unwrap_or(DEFAULT.least_nodes);
+        let min_nodes = self.sizes.iter().copied().min().unwrap_or(DEFAULT.min_nodes);
         let faults = self.faults;
         let serves_within = self.serves_within();
         let (_, adapter_path) = self.adapter;
         let adapter_crate = adapter_path.split("::").next().unwrap_or(adapter_path);
         let subject =
-            Subject { faults, least_nodes, serves_within, ..DEFAULT }.with_adapter_crate(adapter_crate);
+            Subject { faults, min_nodes, serves_within, adapter_crate: Some(adapter_crate), ..DEFAULT };
 
         if UNTIMED_FAULTS.iter().all(|fault| self.faults.contains(fault)) {
             return subject;
@@ -384,11 +384,11 @@ impl Cluster {
         );
         // This replacement only repeats the run, and reports that no list of untimed actions reproduces its
         // violation.
-        let shrink_run = |config: &_, node: &_| {
-            let violation = (DEFAULT.run)(config, node).ok().and_then(|ended| ended.violation);
+        let shrink_timed_run = |config: &_, node: &_| {
+            let violation = (DEFAULT.simulate)(config, node).ok().and_then(|ended| ended.violation);
             violation.map_or(Shrunk::Holds, Shrunk::NeedsTimes)
         };
-        Subject { shrink_run, ..subject }
+        Subject { shrink_timed_run, ..subject }
     }
 }
 

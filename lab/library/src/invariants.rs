@@ -4,10 +4,8 @@ use std::{
     sync::Arc,
 };
 
-use synod_lab_core::{
-    protocol::{Nodes, Observer, Step, StepKind, Violation},
-    simulator::catch_node_panic,
-};
+use synod_lab_core::protocol::{Nodes, Observer, Step, StepKind, Violation};
+use synod_protocol_harness::panics::catch_node_panic;
 
 use crate::{Cluster, Library, disk::lock, node::Hosted};
 
@@ -45,11 +43,13 @@ impl Observer<Hosted> for UserInvariants {
         let running: Vec<_> =
             nodes.iter().filter_map(|(id, it)| Some((id, lock(it.running.as_ref()?)))).collect();
         let adapters: Vec<_> = running.iter().map(|(id, it)| (id.0.into(), it.adapter.as_any())).collect();
-        self.0.iter_mut().try_for_each(|(name, check)| {
-            catch_node_panic(|| check.check(&adapters))
-                .flatten()
-                .map_err(|message| Violation::new(name, message))
-        })
+        for (name, check) in &mut self.0 {
+            match catch_node_panic(|| check.check(&adapters)) {
+                Ok(result) => result.map_err(|message| Violation::new(name, message))?,
+                Err(panic) => return Err(Violation::new(name, panic.message).raised_at(panic.location)),
+            }
+        }
+        Ok(())
     }
 }
 

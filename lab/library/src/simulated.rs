@@ -233,7 +233,7 @@ impl Simulated for AnyLibrary {
             Event::LeadsTerm(term) => note!("LEADS TERM {term}").major(),
             Event::Resigns => note!("no longer leads").detail(),
             Event::Shows(text) => note!("has {text}"),
-            Event::Violated(violation) => Note::fact(violation.story.clone()).major(),
+            Event::Violated(violation) => Note::fact(violation.message().to_owned()).major(),
         }
     }
 

@@ -162,7 +162,7 @@ pub(crate) fn write(
     let film = Film::interpreted(&lines[..], |_| Some(Box::new(CallLabels)));
     let mut film = film.map_err(io::Error::other)?.with_verdicts(&result.verdicts(test));
     let finding = findings.violations.first();
-    let violation = finding.map(|it| Violation { property: it.kind.clone().into(), story: it.text.clone() });
+    let violation = finding.map(|it| Violation::named(it.kind.clone().into(), it.text.clone()));
     if let Some(violation) = violation.clone() {
         // A violation without a known step is attributed to the whole run.
         let violated = if violation_step.is_some() { Film::violated } else { Film::violated_somewhere };
@@ -175,7 +175,7 @@ pub(crate) fn write(
     let (focus_step, max_steps_before) = (0, 0);
     let first_steps = trace.excerpt(STEPS_IN_SPANS, focus_step, max_steps_before);
     for step in &trace.steps[first_steps] {
-        builder.step_with_fault(step, trace.fault_events.get(&step.number)).map_err(io::Error::other)?;
+        builder.step(step).map_err(io::Error::other)?;
     }
     let mut spans = builder.finish();
     if let Some(violation) = &violation {
@@ -204,7 +204,7 @@ fn trace_file_bytes(
             if step.number > next_step_number {
                 writer.leave_out(step.number - next_step_number)?;
             }
-            writer.step_with_fault(step, trace.fault_events.get(&step.number))?;
+            writer.step(step)?;
             next_step_number = step.number + 1;
         }
     }

@@ -3,7 +3,6 @@ use std::{fmt::Write, io::ErrorKind, path::Path, time::Duration};
 
 use serde_json::{Map, Value, json};
 use synod_lab_programs::Stopped;
-use synod_protocol::fault::FaultEvent;
 
 use crate::{
     Broken, CheckedRun, Finding, Mode, Repeated, Report, Test, Verdict, files,
@@ -195,8 +194,7 @@ impl Report {
                     &format!("{kind}: {ok} ok, {failed} failed, {unknown} unknown"),
                 );
             }
-            let events = first.run.trace.fault_events.values();
-            let faults = events.filter(|event| matches!(event, FaultEvent::Began(_))).count();
+            let faults = first.run.trace.faults_begun;
             if faults > 0 {
                 line("faults", &faults.to_string());
             }

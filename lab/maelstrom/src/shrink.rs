@@ -1,5 +1,7 @@
 //! Shrinks a failing `Plan`, the timed requests and faults of a Maelstrom test, by removing items while it
 //! still fails (delta debugging).
+use synod_protocol_harness::removal::{Trial, remove_chunks};
+
 use crate::{Action, Plan};
 
 /// The idle times to try before the first item and after the last, in microseconds. The long one lets the
@@ -9,53 +11,70 @@ const MARGINS: [u64; 2] = [1_000, 2_000_000];
 /// Returns the smallest failing plan that was found. `fails` returns `None` when the time for shrinking is
 /// over.
 pub(crate) fn shrink(plan: Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Plan {
-    let mut best = plan;
-    let _ = search(&mut best, fails);
-    best
-}
+    let mut shrinker = Shrinker { original: plan.clone(), best: plan, fails, is_out_of_time: false };
 
-fn search(best: &mut Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Option<()> {
-    let mut keep_if_failing = |best: &mut Plan, plan: Plan| {
-        let is_better = plan != *best && fails(&plan)?;
-        if is_better {
-            *best = plan;
-        }
-        Some(is_better)
-    };
-    let is_fault = |action: &Action| matches!(action, Action::Fault(..));
+    // The list is backwards, so that later items go first. They cannot have caused what came before them.
+    let items = &shrinker.original.items;
+    let all = Vec::from_iter((0..items.len() as u32).rev());
+    let (faults, requests): (Vec<u32>, Vec<u32>) =
+        all.iter().partition(|index| matches!(items[**index as usize].action, Action::Fault(..)));
+
     // A failure that needs no fault has the simplest explanation.
-    let items = best.items.iter().filter(|item| !is_fault(&item.action)).cloned().collect();
-    keep_if_failing(best, Plan { items, end: best.end })?;
-    let mut chunk_size = best.items.len().div_ceil(2).max(1);
-    loop {
-        // Later items go first, because they cannot have caused what came before them.
-        let mut end = best.items.len();
-        let items_before = best.items.len();
-        while end > 0 {
-            let start = end.saturating_sub(chunk_size);
-            let mut position = 0;
-            let mut plan = best.clone();
-            // Faults are few and mostly needed, so they are only tried one by one.
-            plan.items.retain(|item| {
-                position += 1;
-                !(start + 1..=end).contains(&position) || chunk_size > 1 && is_fault(&item.action)
-            });
-            keep_if_failing(best, plan)?;
-            end = start;
-        }
-        if chunk_size == 1 && best.items.len() == items_before {
-            break;
-        }
-        chunk_size = chunk_size.min(best.items.len()).div_ceil(2).max(1);
-    }
+    let left = if faults.is_empty() || shrinker.fails(&requests).is_some() {
+        requests
+    } else {
+        // Faults are few and mostly needed, so they stay until the requests have shrunk.
+        let with_faults = |requests: &[u32]| [requests, &faults].concat();
+        let mut trial = |kept: &[u32]| shrinker.fails(&with_faults(kept)).map(|_| kept.to_vec());
+        with_faults(&remove_chunks(requests, &mut trial))
+    };
+    remove_chunks(left, &mut shrinker);
+
     for change in [cut_short, shifted_earlier] {
         for margin in MARGINS {
-            if keep_if_failing(best, change(best, margin))? {
+            if shrinker.keep_if_failing(change(&shrinker.best, margin)) {
                 break;
             }
         }
     }
-    Some(())
+    shrinker.best
+}
+
+struct Shrinker<'a> {
+    original: Plan,
+    best: Plan,
+    fails: &'a mut dyn FnMut(&Plan) -> Option<bool>,
+    is_out_of_time: bool,
+}
+
+impl Shrinker<'_> {
+    fn keep_if_failing(&mut self, plan: Plan) -> bool {
+        if self.is_out_of_time || plan == self.best {
+            return false;
+        }
+        match (self.fails)(&plan) {
+            Some(true) => {
+                self.best = plan;
+                return true;
+            }
+            Some(false) => {}
+            None => self.is_out_of_time = true,
+        }
+        false
+    }
+}
+
+impl Trial for Shrinker<'_> {
+    fn fails(&mut self, kept: &[u32]) -> Option<Vec<u32>> {
+        let mut in_order = kept.to_vec();
+        in_order.sort_unstable();
+        let items = in_order.iter().map(|index| self.original.items[*index as usize].clone()).collect();
+        self.keep_if_failing(Plan { items, end: self.original.end }).then(|| kept.to_vec())
+    }
+
+    fn is_budget_spent(&self) -> bool {
+        self.is_out_of_time
+    }
 }
 
 /// Ends the plan, and the faults that still last, soon after its last item begins.

@@ -4,7 +4,6 @@
 //! built-in services, such as `lin-kv`, appear as further nodes.
 use std::{
     borrow::Cow,
-    collections::BTreeMap,
     ops::Range,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
@@ -15,7 +14,6 @@ use serde_json::{Value, json, value::RawValue};
 use synod_film::{Interpretation, Interpreter};
 use synod_protocol::{
     Answer, Caller, Effect, Effects, Input, Never, Node, NodeId, PacketId, Place, Step, StepKind, Time,
-    fault::FaultEvent,
 };
 use synod_telemetry::Narrator;
 
@@ -109,8 +107,8 @@ impl synod_protocol::Message for Body {
 #[derive(Debug, Default)]
 pub(crate) struct Trace {
     pub(crate) steps: Vec<Step<'static, ExternalNode>>,
-    /// The fault events of the whole run, by the numbers of their steps.
-    pub(crate) fault_events: BTreeMap<u64, FaultEvent>,
+    /// The number of faults that began in the whole run.
+    pub(crate) faults_begun: usize,
     /// The number of steps of the whole run.
     pub(crate) length: u64,
     /// The nodes, and then the services in the order of their first use.

@@ -7,13 +7,11 @@ pub mod mapreduce;
 use mapreduce::MapReduce;
 
 /// The algorithm that `synod run mapreduce` runs.
-pub const MAPREDUCE: Listing = Listing {
+pub const MAPREDUCE: Entry = Entry {
     other_names: &["map-reduce", "MapReduce"],
-    ..Listing::of(
-        Entry::of::<MapReduce>("jobs of many tasks, on workers that may fail (Dean & Ghemawat 2004)")
-            .with_trace_validation::<MapReduce>()
-            .with_model_checking::<MapReduce>(),
-    )
+    ..Entry::of::<MapReduce>("jobs of many tasks, on workers that may fail (Dean & Ghemawat 2004)")
+        .with_trace_validation::<MapReduce>()
+        .with_model_checking::<MapReduce>()
 };
 
 /// This crate is optimised, so the hot loops are compiled here.

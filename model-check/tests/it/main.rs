@@ -34,10 +34,6 @@ use toys::{
 const ONE_THREAD: usize = 1;
 const NO_DESCRIPTION: &str = "";
 
-/// `check_paths` passes each path to a callback. The path to a named coverage goal, which it can also return,
-/// is not needed here.
-const NO_GOAL: &str = "";
-
 /// A progress callback that never stops the search.
 fn keep_going(_: Counts) -> bool {
     true
@@ -234,9 +230,8 @@ fn a_path_checker_sees_every_state_once() {
     // The count begins with the initial state.
     let mut states = 1;
     let mut before = Vec::new();
-    let (checked, _) = correct_voters("crashes=1,timers=1")
+    let checked = correct_voters("crashes=1,timers=1")
         .check_paths(
-            NO_GOAL,
             Engine::Bfs,
             ONE_THREAD,
             &Limits::default(),
@@ -265,15 +260,9 @@ fn what_a_path_checker_rejects_is_a_counterexample() {
                 .position(|action| matches!(action, Action::Crash { .. }))?;
             Some((shared_prefix + crash + 1, objection()))
         };
-        let checked = correct_voters("crashes=1,timers=1").check_paths(
-            NO_GOAL,
-            engine,
-            ONE_THREAD,
-            &limits,
-            &keep_going,
-            judge,
-        );
-        let (checked, _) = checked.expect("the node can be checked");
+        let checked =
+            correct_voters("crashes=1,timers=1").check_paths(engine, ONE_THREAD, &limits, &keep_going, judge);
+        let checked = checked.expect("the node can be checked");
         assert!(!checked.is_exhausted, "{engine:?}");
         let found = checked.counterexample.expect("somebody objects");
         assert_eq!(found.violation, objection());

@@ -13,26 +13,22 @@ use multi_paxos::MultiPaxos;
 use paxos::Paxos;
 
 /// The algorithm that `synod run paxos` runs.
-pub const PAXOS: Listing = Listing {
+pub const PAXOS: Entry = Entry {
     other_names: &["Paxos"],
-    ..Listing::of(
-        Entry::of::<Paxos>("one value, chosen once (Lamport 2001)")
-            .with_trace_validation::<Paxos>()
-            .with_model_checking::<Paxos>(),
-    )
+    ..Entry::of::<Paxos>("one value, chosen once (Lamport 2001)")
+        .with_trace_validation::<Paxos>()
+        .with_model_checking::<Paxos>()
 };
 
 /// The algorithm that `synod run multipaxos` runs.
-pub const MULTI_PAXOS: Listing = Listing {
+pub const MULTI_PAXOS: Entry = Entry {
     other_names: &["multi-paxos", "Multi-Paxos"],
     #[cfg(feature = "nodes")]
     restorable: Some(restore::MULTI_PAXOS),
-    ..Listing::of(
-        Entry::of::<MultiPaxos>("a replicated log, one instance of Paxos per slot (Lamport 2001, §3)")
-            .with_trace_validation::<MultiPaxos>()
-            .compared::<MultiPaxos>()
-            .with_model_checking::<MultiPaxos>(),
-    )
+    ..Entry::of::<MultiPaxos>("a replicated log, one instance of Paxos per slot (Lamport 2001, §3)")
+        .with_trace_validation::<MultiPaxos>()
+        .compared::<MultiPaxos>()
+        .with_model_checking::<MultiPaxos>()
 };
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -6,8 +6,8 @@ use alloc::{
 };
 use core::fmt::{Display, Formatter, Result};
 
-use super::{ByzantineFault, FaultEvent, FaultKind, InjectedFault, Partition, Phase};
-use crate::{NodeId, compat};
+use super::{ByzantineFault, Fault, FaultEvent, InjectedFault, Partition, Phase};
+use crate::{NodeId, stored};
 
 impl Display for FaultEvent {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
@@ -26,26 +26,26 @@ impl Display for InjectedFault {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let nodes = names(&self.nodes, " ");
         match (self.kind, &self.partition) {
-            (FaultKind::Flapping, Some(partition)) => write!(f, "flapping: {partition}"),
+            (Fault::Flapping, Some(partition)) => write!(f, "flapping: {partition}"),
             (_, Some(partition)) => write!(f, "{partition}"),
             (kind, None) if self.nodes.is_empty() => write!(f, "{kind}"),
-            (FaultKind::PowerFailure, _) => write!(f, "power failure {nodes}"),
-            (FaultKind::OldDisk, _) => write!(f, "the old disk of {nodes} boots again"),
-            (FaultKind::Disk, _) => write!(f, "slow disk {nodes}"),
-            (FaultKind::FullDisk, _) => write!(f, "full disk {nodes}"),
-            (FaultKind::FailedSync, _) => write!(f, "the next sync of {nodes} fails"),
-            (FaultKind::BitRot, _) => write!(f, "bit rot {nodes}"),
-            (FaultKind::LatentError, _) => write!(f, "latent sector error {nodes}"),
-            (FaultKind::Misdirection, _) => write!(f, "misdirected write {nodes}"),
-            (FaultKind::CrashLoop, _) => write!(f, "crash loop {nodes}"),
-            (FaultKind::Pause, _) => write!(f, "paused {nodes}"),
-            (FaultKind::SlowNode, _) => write!(f, "slow node {nodes}"),
-            (FaultKind::ClockJump, _) => write!(f, "the clock of {nodes} jumps"),
-            (FaultKind::ClockStrobe, _) => write!(f, "strobed clock {nodes}"),
-            (FaultKind::Clog, _) => write!(f, "clogged {nodes}"),
-            (FaultKind::Delay, _) => write!(f, "messages from and to {nodes} are delayed"),
-            (FaultKind::Disconnect, _) => write!(f, "the connections of {nodes} break"),
-            (FaultKind::Filter, _) => {
+            (Fault::PowerFailure, _) => write!(f, "power failure {nodes}"),
+            (Fault::OldDisk, _) => write!(f, "the old disk of {nodes} boots again"),
+            (Fault::Disk, _) => write!(f, "slow disk {nodes}"),
+            (Fault::FullDisk, _) => write!(f, "full disk {nodes}"),
+            (Fault::FailedSync, _) => write!(f, "the next sync of {nodes} fails"),
+            (Fault::BitRot, _) => write!(f, "bit rot {nodes}"),
+            (Fault::LatentError, _) => write!(f, "latent sector error {nodes}"),
+            (Fault::Misdirection, _) => write!(f, "misdirected write {nodes}"),
+            (Fault::CrashLoop, _) => write!(f, "crash loop {nodes}"),
+            (Fault::Pause, _) => write!(f, "paused {nodes}"),
+            (Fault::SlowNode, _) => write!(f, "slow node {nodes}"),
+            (Fault::ClockJump, _) => write!(f, "the clock of {nodes} jumps"),
+            (Fault::ClockStrobe, _) => write!(f, "strobed clock {nodes}"),
+            (Fault::Clog, _) => write!(f, "clogged {nodes}"),
+            (Fault::Delay, _) => write!(f, "messages from and to {nodes} are delayed"),
+            (Fault::Disconnect, _) => write!(f, "the connections of {nodes} break"),
+            (Fault::Filter, _) => {
                 let message = self.message_kind.as_deref().unwrap_or("message of some kind");
                 write!(f, "no {message} from or to {nodes}")
             }
@@ -99,11 +99,11 @@ impl Display for ByzantineFault {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         // The stored form reads well enough. To reword it, write the new text here, and leave the stored form
         // as it is.
-        f.write_str(&compat::byzantine_text(self))
+        f.write_str(&stored::byzantine_text(self))
     }
 }
 
-impl Display for FaultKind {
+impl Display for Fault {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         f.pad(self.name())
     }

@@ -2,38 +2,38 @@
 //! all come from it.
 use serde::{Deserialize, Serialize};
 
-/// Defines [`FaultKind`] and its accessors from the rows of the table.
+/// Defines [`Fault`] and its accessors from the rows of the table.
 macro_rules! fault_kinds {
     ($($variant:ident $name:literal $target:ident $timing:ident $description:literal)+) => {
-        /// A kind of fault that can be switched on and off by its name.
+        /// A class of faults, which can be switched on and off by its name.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[non_exhaustive]
-        pub enum FaultKind {
+        pub enum Fault {
             $(#[doc = $description] #[serde(rename = $name)] $variant,)+
         }
 
-        impl FaultKind {
-            /// Every kind, in the order of the table.
-            pub const ALL: &[FaultKind] = &[$(FaultKind::$variant),+];
+        impl Fault {
+            /// Every class, in the order of the table.
+            pub const ALL: &[Fault] = &[$(Fault::$variant),+];
 
             /// Returns the name on the command line and in files.
             pub const fn name(self) -> &'static str {
-                match self { $(FaultKind::$variant => $name,)+ }
+                match self { $(Fault::$variant => $name,)+ }
             }
 
             /// Returns the part of the cluster that the fault hits.
             pub const fn target(self) -> Target {
-                match self { $(FaultKind::$variant => Target::$target,)+ }
+                match self { $(Fault::$variant => Target::$target,)+ }
             }
 
             /// Returns how the simulator injects the fault.
             pub const fn timing(self) -> Timing {
-                match self { $(FaultKind::$variant => Timing::$timing,)+ }
+                match self { $(Fault::$variant => Timing::$timing,)+ }
             }
 
             /// Returns one sentence for the help and the manual.
             pub const fn description(self) -> &'static str {
-                match self { $(FaultKind::$variant => $description,)+ }
+                match self { $(Fault::$variant => $description,)+ }
             }
         }
     };
@@ -95,16 +95,75 @@ pub enum Timing {
     Permanent,
 }
 
-impl FaultKind {
-    /// Finds a kind by its name, in any letter case.
-    pub fn named(name: &str) -> Option<FaultKind> {
-        FaultKind::ALL.iter().copied().find(|kind| kind.name().eq_ignore_ascii_case(name))
+impl Fault {
+    /// The classes that every algorithm should survive.
+    pub const DEFAULT: [Fault; 23] = [
+        Fault::Loss,
+        Fault::Duplication,
+        Fault::Delay,
+        Fault::Partition,
+        Fault::OneWay,
+        Fault::Crash,
+        Fault::Disk,
+        Fault::Clock,
+        Fault::Torn,
+        Fault::FailedSync,
+        Fault::FullDisk,
+        Fault::BitRot,
+        Fault::LatentError,
+        Fault::Misdirection,
+        Fault::CrashLoop,
+        Fault::Pause,
+        Fault::SlowNode,
+        Fault::ClockJump,
+        Fault::ClockStrobe,
+        Fault::Bandwidth,
+        Fault::Clog,
+        Fault::Filter,
+        Fault::Flapping,
+    ];
+
+    /// [`Fault::DEFAULT`] and [`Fault::Wipe`], which only some algorithms survive.
+    pub const WITH_WIPE: [Fault; 24] = {
+        let mut every = [Fault::Wipe; 24];
+        let mut at = 0;
+        while at < Fault::DEFAULT.len() {
+            every[at] = Fault::DEFAULT[at];
+            at += 1;
+        }
+        every
+    };
+
+    /// [`Fault::DEFAULT`] and [`Fault::Disconnect`], for algorithms with links like TCP.
+    pub const WITH_DISCONNECT: [Fault; 24] = {
+        let mut with = Fault::WITH_WIPE;
+        with[Fault::DEFAULT.len()] = Fault::Disconnect;
+        with
+    };
+
+    /// The classes that stop nodes permanently. They hit at most a minority.
+    pub const DAMAGE: [Fault; 4] =
+        [Fault::FailedSync, Fault::BitRot, Fault::LatentError, Fault::Misdirection];
+
+    /// Returns whether the class hits links, which may fail even if their nodes never do.
+    pub fn is_of_links(self) -> bool {
+        self.target() == Target::Links
     }
 
-    /// Returns the kinds that are injected on a schedule, which are all but the continuous ones and
+    /// Finds a class by its name, in any letter case.
+    pub fn named(name: &str) -> Option<Fault> {
+        Fault::ALL.iter().copied().find(|fault| fault.name().eq_ignore_ascii_case(name))
+    }
+
+    /// Returns the classes that are injected on a schedule, which are all but the continuous ones and
     /// `old-disk`. Only untimed runs have that one.
-    pub fn scheduled() -> impl Iterator<Item = FaultKind> {
-        let timed = FaultKind::ALL.iter().copied().filter(|kind| *kind != FaultKind::OldDisk);
-        timed.filter(|kind| kind.timing() != Timing::Continuous)
+    pub fn scheduled() -> impl Iterator<Item = Fault> {
+        let timed = Fault::ALL.iter().copied().filter(|fault| *fault != Fault::OldDisk);
+        timed.filter(|fault| fault.timing() != Timing::Continuous)
+    }
+
+    /// Returns the classes that a rule of a scenario can aim at victims. A power failure has no choice of them.
+    pub fn striking() -> impl Iterator<Item = Fault> {
+        Fault::scheduled().filter(|fault| *fault != Fault::PowerFailure)
     }
 }

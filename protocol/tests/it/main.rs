@@ -15,6 +15,6 @@ mod liars;
 mod link;
 mod quorum;
 mod step;
-mod compat;
+mod stored;
 mod time;
 mod round;

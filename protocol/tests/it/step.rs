@@ -2,6 +2,7 @@
 //! observers see.
 use std::{borrow::Cow, time::Duration};
 
+use synod_protocol::stored::{Members, parse_fault};
 use synod_protocol::*;
 
 use crate::{
@@ -90,7 +91,7 @@ fn each_step_is_one_line_and_can_be_read_back() {
         r#"{"gave_up":{"caller":{"client":4,"number":5,"via":1}}}"#,
     );
     is_written_as(
-        StepKind::Fault { what: "cut n1 | n2 n3".into() },
+        StepKind::fault(parse_fault("cut n1 | n2 n3", Members::default())),
         r#"{"fault":{"what":"cut n1 | n2 n3"}}"#,
     );
 }

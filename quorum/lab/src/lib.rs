@@ -10,23 +10,19 @@ use abd::Abd;
 use dynamo::Dynamo;
 
 /// The algorithm that `synod run abd` runs.
-pub const ABD: Listing = Listing {
+pub const ABD: Entry = Entry {
     other_names: &["ABD"],
-    ..Listing::of(
-        Entry::of::<Abd>("atomic registers from quorums, without a leader (Attiya, Bar-Noy & Dolev 1995)")
-            .with_trace_validation::<Abd>()
-            .with_model_checking::<Abd>(),
-    )
+    ..Entry::of::<Abd>("atomic registers from quorums, without a leader (Attiya, Bar-Noy & Dolev 1995)")
+        .with_trace_validation::<Abd>()
+        .with_model_checking::<Abd>()
 };
 
 /// The algorithm that `synod run dynamo` runs.
-pub const DYNAMO: Listing = Listing {
+pub const DYNAMO: Entry = Entry {
     other_names: &["Dynamo"],
-    ..Listing::of(
-        Entry::of::<Dynamo>("a store that stays writable, with sloppy quorums (DeCandia et al. 2007)")
-            .with_trace_validation::<Dynamo>()
-            .with_model_checking::<Dynamo>(),
-    )
+    ..Entry::of::<Dynamo>("a store that stays writable, with sloppy quorums (DeCandia et al. 2007)")
+        .with_trace_validation::<Dynamo>()
+        .with_model_checking::<Dynamo>()
 };
 
 /// This crate is optimised, so the hot loops are compiled here.

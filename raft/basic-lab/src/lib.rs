@@ -5,7 +5,7 @@
 // paths.
 extern crate synod_lab_core as synod;
 
-use synod::{Entry, Listing, hot};
+use synod::{Entry, hot};
 
 mod raft;
 mod invariants;
@@ -26,11 +26,10 @@ use basic_raft::BasicRaft;
 type KvServer = raft::Server<synod_kv::Store>;
 
 /// `synod run basic-raft`
-pub const BASIC_RAFT: Listing = Listing::of(
+pub const BASIC_RAFT: Entry =
     Entry::of::<BasicRaft>("Raft's Figure 2 and nothing else (Ongaro & Ousterhout 2014)")
         .with_trace_validation::<BasicRaft>()
-        .with_model_checking::<BasicRaft>(),
-);
+        .with_model_checking::<BasicRaft>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

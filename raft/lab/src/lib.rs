@@ -10,16 +10,14 @@ pub mod restore;
 use raft::FullRaft;
 
 /// `synod run raft`
-pub const RAFT: Listing = Listing {
+pub const RAFT: Entry = Entry {
     other_names: &["Raft"],
     #[cfg(feature = "nodes")]
     restorable: Some(restore::RAFT),
-    ..Listing::of(
-        Entry::of::<FullRaft>("a replicated log with a strong leader (Ongaro & Ousterhout 2014)")
-            .with_trace_validation::<FullRaft>()
-            .compared::<FullRaft>()
-            .with_model_checking::<FullRaft>(),
-    )
+    ..Entry::of::<FullRaft>("a replicated log with a strong leader (Ongaro & Ousterhout 2014)")
+        .with_trace_validation::<FullRaft>()
+        .compared::<FullRaft>()
+        .with_model_checking::<FullRaft>()
 };
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -7,13 +7,11 @@ pub mod rpc;
 use rpc::RemoteCalls;
 
 /// The algorithm that `synod run rpc` runs.
-pub const RPC: Listing = Listing::of(
-    Entry::of::<RemoteCalls>(
-        "remote calls under overload: retries and metastable failures (Bronson et al. 2021)",
-    )
-    .with_trace_validation::<RemoteCalls>()
-    .with_model_checking::<RemoteCalls>(),
-);
+pub const RPC: Entry = Entry::of::<RemoteCalls>(
+    "remote calls under overload: retries and metastable failures (Bronson et al. 2021)",
+)
+.with_trace_validation::<RemoteCalls>()
+.with_model_checking::<RemoteCalls>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

@@ -50,7 +50,7 @@ impl Engine<'_> {
         let Some(pending_call) = client.open.take() else { return };
         let caller = Caller { client: client.id, number: client.number, via: client.via };
 
-        if !self.extra.clients_keep_ids {
+        if !self.config.client.keeps_id {
             self.replace_client(slot);
         } else if client.via == pending_call.first_via {
             // The client still talks to the node (`via`) at which the call began, because the deadline may be

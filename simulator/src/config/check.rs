@@ -1,13 +1,11 @@
 //! Validates the `Config` of a simulated run before the run begins: its sizes, times, probabilities and
 //! faults.
-//!
-//! The newer settings are stored in `Config` as text, so the checks take their decoded form beside it.
 use std::ops::Range;
 use std::time::Duration;
 
 use synod_protocol::{NodeId, Time};
 
-use super::{Config, ConfigError, Delay, ExtraSettings, ScriptedCall, Strikes};
+use super::{Config, ConfigError, Delay, KnobError, ScriptedCall, Strikes};
 use crate::deviations::Deviation;
 use crate::{Fault, When};
 
@@ -17,33 +15,27 @@ impl Config {
     /// # Errors
     /// Returns the first invalid setting, with the values that it accepts.
     pub fn check(&self) -> Result<(), ConfigError> {
-        self.check_with(&self.extra())
-    }
-
-    /// Works like [`check`](Config::check), for a caller that has decoded the extra settings.
-    pub(crate) fn check_with(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
         self.check_sizes()?;
-        if let Some((knob, _)) = self.longest_times(extra).into_iter().find(|(_, time)| *time > A_YEAR) {
+        if let Some((knob, _)) = self.longest_times().into_iter().find(|(_, time)| *time > A_YEAR) {
             return Err(ConfigError::TooLong { knob });
         }
-        if let Some(call_rate) = &extra.rate {
+        if let Some(call_rate) = &self.client.rate {
             call_rate.check(self.fault_phase())?;
         }
 
-        // Each setting that is stored as text must parse.
-        self.check_extra_syntax()?;
-        for call in &extra.scripted_calls {
-            self.check_scripted_call(call)?;
-        }
-        self.check_reconfigured_nodes(extra)?;
-        if let Some(node) = extra.slow_links.and_then(|speed| speed.to).filter(|node| node.0 > self.nodes) {
+        self.check_load()?;
+        self.check_scripted_calls()?;
+        self.check_reconfigured_nodes()?;
+        if let Some(node) =
+            self.network.slow_links.and_then(|speed| speed.to).filter(|node| node.0 > self.nodes)
+        {
             let why = format!("network.slow_links names {node}, and the nodes are n1 to n{}", self.nodes);
             return Err(ConfigError::Nodes(why));
         }
         self.check_probabilities()?;
         self.check_time_advances()?;
-        self.check_ranges(extra)?;
-        self.check_faults(extra)
+        self.check_ranges()?;
+        self.check_faults()
     }
 
     fn check_sizes(&self) -> Result<(), ConfigError> {
@@ -62,6 +54,9 @@ impl Config {
 
         if self.network.bandwidth == Some(0) {
             return Err(ConfigError::Zero { knob: "network.bandwidth" });
+        }
+        if self.network.slow_links.is_some_and(|speed| speed.bytes_per_second == 0) {
+            return Err(ConfigError::Zero { knob: "network.slow_links" });
         }
         check_range("clock.drift_ppm", self.clock.drift_ppm.max(1), 500_000)?;
         if let Some(priorities) = &self.network.priorities {
@@ -82,24 +77,43 @@ impl Config {
         Ok(())
     }
 
-    /// Checks that a scripted call goes to an existing node, and is made before the faults end.
-    fn check_scripted_call(&self, call: &ScriptedCall) -> Result<(), ConfigError> {
-        let Config { nodes, safety, .. } = *self;
-        let why = if call.via.0 > nodes {
-            format!("goes to {}, and the nodes are n1 to n{nodes}", call.via)
-        } else if call.at >= Time::ZERO.after(safety) {
-            format!("comes too late, because the faults end after {safety:?}; raise --sim-time")
-        } else {
-            return Ok(());
-        };
-        Err(ConfigError::other(format!("the call \"{}\" {why}", call.request)))
+    /// Refuses a setting among the parameters of the workload, where it would have no effect.
+    fn check_load(&self) -> Result<(), ConfigError> {
+        let mut scratch = Config::new(0);
+        for (name, value) in &self.load {
+            match scratch.set_optional(name, value) {
+                Some(Ok(())) => return Err(ConfigError::NoParameter { name: name.clone() }),
+                Some(Err(due)) => {
+                    return Err(KnobError::Value { name: name.clone(), value: value.clone(), due }.into());
+                }
+                None => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that each scripted call goes to an existing node, and is made before the faults end.
+    fn check_scripted_calls(&self) -> Result<(), ConfigError> {
+        for (_, at, ScriptedCall { via, request, .. }) in self.scripted_calls() {
+            if via.0 > self.nodes {
+                return Err(ConfigError::CallsNobody {
+                    request: request.clone(),
+                    via: *via,
+                    nodes: self.nodes,
+                });
+            }
+            if at >= Time::ZERO.after(self.safety) {
+                return Err(ConfigError::CallsTooLate { request: request.clone(), end: self.safety });
+            }
+        }
+        Ok(())
     }
 
     /// Checks that each node exists that is to boot with new settings, as in a rolling restart.
-    fn check_reconfigured_nodes(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
+    fn check_reconfigured_nodes(&self) -> Result<(), ConfigError> {
         let nodes = self.nodes;
         // Like other errors, this one names the first setting in alphabetical order.
-        match extra.mixed.boots.keys().filter(|node| node.0 > nodes).map(NodeId::to_string).min() {
+        match self.mixed.boots.keys().filter(|node| node.0 > nodes).map(NodeId::to_string).min() {
             Some(node) => {
                 Err(ConfigError::Nodes(format!("mixed.{node} is set, and the nodes are n1 to n{nodes}")))
             }
@@ -142,18 +156,16 @@ impl Config {
     }
 
     /// Refuses a range that ends before it starts, as the parser of settings does.
-    fn check_ranges(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
-        match self.time_ranges(extra).into_iter().find(|(_, range)| range.end < range.start) {
-            Some((knob, Range { start, end })) => Err(ConfigError::other(format!(
-                "{knob} has the range {start:?}..{end:?}, which ends before it starts; put the shorter time first"
-            ))),
+    fn check_ranges(&self) -> Result<(), ConfigError> {
+        match self.time_ranges().into_iter().find(|(_, range)| range.end < range.start) {
+            Some((knob, range)) => Err(ConfigError::Backwards { knob, range }),
             None => Ok(()),
         }
     }
 
     /// Checks the faults, and what the algorithm tolerates: how many nodes are `needed` to serve, and which
     /// are `spared` from failing.
-    fn check_faults(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
+    fn check_faults(&self) -> Result<(), ConfigError> {
         if let Some(needed) = self.tolerance.needed.filter(|needed| !(1..=self.nodes).contains(needed)) {
             return Err(ConfigError::Needed { needed, nodes: self.nodes });
         }
@@ -163,7 +175,7 @@ impl Config {
         }
 
         if let Some(scenario) = &self.scenario {
-            scenario.check(self, extra)?;
+            scenario.check(self)?;
         }
         // Deviations may name nodes that a smaller cluster does not have, and then do nothing. But there is
         // never a node 0.
@@ -178,12 +190,12 @@ impl Config {
 
         // A continuous fault, such as loss, cannot have a schedule.
         for &fault in self.nemesis.strikes.keys() {
-            if !Fault::striking().any(|striking| striking == fault) {
+            if !Fault::scheduled().any(|scheduled| scheduled == fault) {
                 return Err(ConfigError::NoStrike { fault });
             }
         }
 
-        for Strikes { pause, lasts } in extra.schedules.values() {
+        for Strikes { pause, lasts } in self.nemesis.strikes.values() {
             let shortest_fault_cycle = pause.start + lasts.start;
             if shortest_fault_cycle < Duration::from_micros(1) {
                 return Err(ConfigError::TooShort { knob: "nemesis.strikes" });
@@ -193,7 +205,7 @@ impl Config {
     }
 
     /// Returns the longest value of each setting that is a time.
-    fn longest_times(&self, extra: &ExtraSettings) -> Vec<(&'static str, Duration)> {
+    fn longest_times(&self) -> Vec<(&'static str, Duration)> {
         let Config { client, network, clock, .. } = self;
         let mut longest = vec![
             ("safety", self.fault_phase()),
@@ -203,19 +215,21 @@ impl Config {
             ("network.to_self", network.to_self),
             ("clock.offset", clock.offset),
             ("clock.jump", clock.jump),
+            ("liveness.overtime", self.liveness.overtime.unwrap_or_default()),
+            ("require.max_outage", self.require.max_outage.unwrap_or_default()),
         ];
         if let Delay::Exponential { mean, .. } = network.delay {
             longest.push(("network.delay", mean));
         }
 
-        for (knob, range) in self.time_ranges(extra) {
+        for (knob, range) in self.time_ranges() {
             longest.push((knob, range.start.max(range.end)));
         }
         longest
     }
 
     /// Returns each setting that is a range of times.
-    fn time_ranges(&self, extra: &ExtraSettings) -> Vec<(&'static str, Range<Duration>)> {
+    fn time_ranges(&self) -> Vec<(&'static str, Range<Duration>)> {
         let Config { client, network, disk, clock, process, .. } = self;
         let mut ranges = vec![
             ("client.think", client.think.clone()),
@@ -233,7 +247,7 @@ impl Config {
         if let Some(priorities) = &network.priorities {
             ranges.push(("network.priorities", priorities.slot.clone()));
         }
-        for Strikes { pause, lasts } in extra.schedules.values() {
+        for Strikes { pause, lasts } in self.nemesis.strikes.values() {
             ranges.extend([("nemesis.strikes", pause.clone()), ("nemesis.strikes", lasts.clone())]);
         }
 
@@ -251,7 +265,7 @@ impl Config {
     }
 }
 
-impl ExtraSettings {
+impl Config {
     /// Refuses a setting `threshold.NAME` unless the algorithm has a threshold of that name to override.
     pub(crate) fn check_thresholds(&self, known: &[(&str, usize)]) -> Result<(), ConfigError> {
         let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();

@@ -1,12 +1,8 @@
 //! Implements `Display` for the simulator's `Config`, as one `name = value` line for each setting.
-//!
-//! Newer ("extra") settings have no field of their own. They share the string map `Config::load` with the
-//! workload's settings, and are printed as the user wrote them.
 use std::fmt;
 
 use crate::scenario::{Moment, Rule, Scenario};
 
-use super::names::{KEEPS_ID, MAX_OUTAGE, MAX_STEPS, OVERTIME, PROMISE, STABLE_LEADER};
 use super::{Clock, Config, Delay, Disk, Network, Priorities, Process, Strikes};
 
 /// Prints one setting per line.
@@ -28,37 +24,38 @@ impl fmt::Display for Config {
             tolerance,
             liars,
             scenario,
-            load: _,
+            load,
             deviations,
+            ..
         } = self;
-        let extra = self.extra();
+
+        // Some optional settings have a line even if they are not set.
+        let mut optional = self.optional_settings();
+        let mut line =
+            |name, unset| format!("{name} = {}", optional.remove(name).as_deref().unwrap_or(unset));
+        let keeps_id = line("client.keeps_id", "false");
 
         writeln!(f, "seed = {seed}")?;
         writeln!(f, "nodes = {nodes}")?;
         writeln!(f, "clients = {clients}")?;
         writeln!(f, "operations = {operations}")?;
         writeln!(f, "safety = {safety:?}")?;
-        writeln!(f, "{MAX_STEPS} = {}", self.written_extra(MAX_STEPS))?;
+        writeln!(f, "{}", line("max_steps", "default"))?;
         writeln!(f, "liveness.operations = {}", liveness.operations)?;
         writeln!(f, "liveness.within = {:?}", liveness.within)?;
-
-        // These four extra settings are shown even if they are not set.
-        let always_shown = [OVERTIME, PROMISE, MAX_OUTAGE, STABLE_LEADER];
-        for name in always_shown {
-            writeln!(f, "{name} = {}", self.written_extra(name))?;
-        }
-        for (name, value) in self.written_extras() {
-            let has_own_line = name == MAX_STEPS || name == KEEPS_ID || always_shown.contains(&name);
-            if !has_own_line {
-                writeln!(f, "{name} = {value}")?;
-            }
+        writeln!(f, "{}", line("liveness.overtime", "default"))?;
+        writeln!(f, "{}", line("liveness.promise", "default"))?;
+        writeln!(f, "{}", line("require.max_outage", "none"))?;
+        writeln!(f, "{}", line("require.stable_leader", "false"))?;
+        for (name, value) in optional {
+            writeln!(f, "{name} = {value}")?;
         }
 
         writeln!(f, "client.think = {:?}", client.think)?;
         writeln!(f, "client.try_for = {:?}", client.try_for)?;
         writeln!(f, "client.back_off = {:?}", client.back_off)?;
         writeln!(f, "client.give_up_after = {:?}", client.give_up_after)?;
-        writeln!(f, "{KEEPS_ID} = {}", extra.clients_keep_ids)?;
+        writeln!(f, "{keeps_id}")?;
 
         write_network(f, network)?;
         write_disk(f, disk)?;
@@ -71,8 +68,7 @@ impl fmt::Display for Config {
         for (fault, Strikes { pause, lasts }) in &nemesis.strikes {
             writeln!(f, "nemesis.{fault} = pause {pause:?}, lasts {lasts:?}")?;
         }
-        // An extra setting may schedule a fault too, and was printed above.
-        if extra.schedules.is_empty() {
+        if nemesis.strikes.is_empty() {
             writeln!(f, "nemesis.strikes = none")?;
         }
 
@@ -92,7 +88,7 @@ impl fmt::Display for Config {
             self.write_scenario(f, scenario)?;
         }
 
-        for (name, value) in self.workload() {
+        for (name, value) in load {
             writeln!(f, "load.{name} = {value}")?;
         }
 
@@ -114,11 +110,11 @@ impl Config {
         writeln!(f, "scenario = {name:?}, {} {noun}", rules.len())?;
 
         for (Rule { when, pick: alternatives }, number) in rules.iter().zip(1..) {
-            // An extra setting may replace the action's own victims.
+            // A setting may replace the action's own victims.
             let actions: Vec<String> = alternatives
                 .iter()
                 .zip(1..)
-                .map(|(action, nth)| action.describe(self.target_text(number, nth)))
+                .map(|(action, nth)| action.describe(self.nemesis.targets.get(&(number, nth))))
                 .collect();
             writeln!(f, "scenario.rule.{number} = {when:?}: {}", actions.join(" | "))?;
         }

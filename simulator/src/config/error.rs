@@ -1,11 +1,11 @@
 //! The reasons for which a configuration is refused.
 //!
 //! A run begins with the safety phase, in which faults are injected at random or by the rules of a scenario.
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
 use synod_protocol::NodeId;
 
-use crate::Fault;
+use crate::{Fault, Target};
 
 /// An invalid setting. The rules of a scenario are counted from 1.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
@@ -27,7 +27,7 @@ pub enum ConfigError {
     #[error("{knob} can be longer than a year; make it shorter")]
     TooLong { knob: &'static str },
     /// A schedule or a rule names a continuous `fault`, such as loss.
-    #[error("nemesis.strikes has {fault}, which is a continuous fault and cannot be scheduled")]
+    #[error("nemesis.strikes has {fault}, which cannot be scheduled")]
     NoStrike { fault: Fault },
     /// The number of `needed` nodes is 0, or above the number of `nodes`.
     #[error("tolerance.needed is {needed}; it must be between 1 and the number of nodes, {nodes}")]
@@ -80,7 +80,25 @@ pub enum ConfigError {
         "rule {rule} of the scenario targets \"it\", but has no predicate that selects a node; write when = \"…\", or name a node"
     )]
     Nobody { rule: usize },
-    /// An error of the Byzantine nodes' settings, or of a scenario's calls or targets. The text says which.
+    /// The settings of the Byzantine nodes cannot be satisfied.
     #[error("{0}")]
     Liars(String),
+    /// The setting `knob` has a range that ends before it starts.
+    #[error("{knob} has the range {range:?}, which ends before it starts; put the shorter time first")]
+    Backwards { knob: &'static str, range: Range<Duration> },
+    /// The scripted call with this `request` goes `via` a node that is not one of the `nodes`.
+    #[error("the call \"{request}\" goes to {via}, and the nodes are n1 to n{nodes}")]
+    CallsNobody { request: String, via: NodeId, nodes: u32 },
+    /// The scripted call with this `request` is not before the `end` of the safety phase.
+    #[error("the call \"{request}\" comes too late, because the faults end after {end:?}; raise --sim-time")]
+    CallsTooLate { request: String, end: Duration },
+    /// The algorithm cannot parse the `request` of a scripted call, and gives `examples`.
+    #[error("the call \"{request}\" is not a request; examples: {examples}")]
+    NoRequest { request: String, examples: String },
+    /// The action of a `rule` cannot apply to its `target`.
+    #[error("rule {rule} of the scenario targets {target}: {why}")]
+    WrongTarget { rule: usize, target: Target, why: &'static str },
+    /// The workload's parameters have the `name` of a setting of the simulator.
+    #[error("{name} is a setting of the simulator, and no parameter of the workload; set it without `load.`")]
+    NoParameter { name: String },
 }

@@ -3,15 +3,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use synod_protocol::fault::FaultKind;
-
-use super::names::{
-    self, KEEPS_ID, MAX_OUTAGE, MAX_STEPS, NEMESIS, OVERTIME, PROMISE, RATE, SLOW_LINKS, STABLE_LEADER,
-    VALUE_BYTES,
-};
 use super::{Config, Delay, Priorities, Strikes};
-use crate::compat::settings::ExtraSlot;
-use crate::fault::Fault;
+use crate::Fault;
 use crate::suggestion::suggestion;
 
 /// The name of a setting and its new value: `network.loss` and `0.1`.
@@ -48,7 +41,8 @@ pub enum KnobError {
 
 /// Lists the names that an error may suggest: the settings of a run, and those that only a sweep has.
 fn known_names() -> Vec<String> {
-    Config::knobs().into_iter().chain(names::OF_SWEEPS.map(str::to_owned)).collect()
+    let of_sweeps = ["search.steps", "search.memory", "mixed.share", "old_disk.share", "large_values.share"];
+    Config::knobs().into_iter().chain(of_sweeps.map(str::to_owned)).collect()
 }
 
 /// A field of the configuration. Its type says how a value is written.
@@ -68,61 +62,60 @@ enum Slot<'a> {
     FaultSchedule(Fault, &'a mut BTreeMap<Fault, Strikes>),
     /// Any text. The code that builds the workload validates it.
     Load(&'a mut String),
-    /// A newer setting, for which the released `Config` has no field.
-    Extra(ExtraSlot<'a>),
 }
 
-type Field = fn(&mut Config) -> Slot<'_>;
+/// An optional setting has no slot, because `Config::set_optional` sets it.
+type Field = fn(&mut Config) -> Option<Slot<'_>>;
 
-/// Maps the names of common settings to their fields. `Config::slot` handles the rest: `load.*`, `liars.*`,
-/// the schedules of faults and the other extra settings.
+/// Maps the names of common settings to their fields. `Config::slot` handles the rest: `load.*`, `liars.*`
+/// and the schedules of faults.
 const KNOBS: [(&str, Field); 39] = [
-    ("nodes", |config| Slot::U32(&mut config.nodes)),
-    ("clients", |config| Slot::U32(&mut config.clients)),
-    ("operations", |config| Slot::U64(&mut config.operations)),
-    ("safety", |config| Slot::Time(&mut config.safety)),
-    (MAX_STEPS, |config| Slot::extra(config, MAX_STEPS)),
-    ("liveness.operations", |config| Slot::U64(&mut config.liveness.operations)),
-    ("liveness.within", |config| Slot::Time(&mut config.liveness.within)),
-    (OVERTIME, |config| Slot::extra(config, OVERTIME)),
-    (PROMISE, |config| Slot::extra(config, PROMISE)),
-    (MAX_OUTAGE, |config| Slot::extra(config, MAX_OUTAGE)),
-    (STABLE_LEADER, |config| Slot::extra(config, STABLE_LEADER)),
-    (RATE, |config| Slot::extra(config, RATE)),
-    ("client.think", |config| Slot::DurationRange(&mut config.client.think)),
-    ("client.try_for", |config| Slot::Time(&mut config.client.try_for)),
-    ("client.back_off", |config| Slot::DurationRange(&mut config.client.back_off)),
-    ("client.give_up_after", |config| Slot::Time(&mut config.client.give_up_after)),
-    (KEEPS_ID, |config| Slot::extra(config, KEEPS_ID)),
-    (VALUE_BYTES, |config| Slot::extra(config, VALUE_BYTES)),
-    ("network.delay", |config| Slot::Delay(&mut config.network.delay)),
-    ("network.to_self", |config| Slot::Time(&mut config.network.to_self)),
-    ("network.loss", |config| Slot::Share(&mut config.network.loss)),
-    ("network.duplication", |config| Slot::Share(&mut config.network.duplication)),
-    ("network.bandwidth", |config| Slot::Bandwidth(&mut config.network.bandwidth)),
-    (SLOW_LINKS, |config| Slot::extra(config, SLOW_LINKS)),
-    ("network.flap", |config| Slot::DurationRange(&mut config.network.flap)),
-    ("network.priorities", |config| Slot::Priorities(&mut config.network.priorities)),
-    ("disk.sync", |config| Slot::DurationRange(&mut config.disk.sync)),
-    ("disk.slow_sync", |config| Slot::DurationRange(&mut config.disk.slow_sync)),
-    ("disk.torn", |config| Slot::Share(&mut config.disk.torn)),
-    ("disk.checksums", |config| Slot::Flag(&mut config.disk.checksums)),
-    ("disk.damaged_at_most", |config| Slot::NodeCount(&mut config.disk.damaged_at_most)),
-    ("clock.drift_ppm", |config| Slot::U32(&mut config.clock.drift_ppm)),
-    ("clock.offset", |config| Slot::Time(&mut config.clock.offset)),
-    ("clock.jump", |config| Slot::Time(&mut config.clock.jump)),
-    ("clock.strobe", |config| Slot::DurationRange(&mut config.clock.strobe)),
-    ("process.slow_step", |config| Slot::DurationRange(&mut config.process.slow_step)),
-    ("process.loop_up", |config| Slot::DurationRange(&mut config.process.loop_up)),
-    ("process.loop_down", |config| Slot::DurationRange(&mut config.process.loop_down)),
-    ("nemesis.at_favourite", |config| Slot::Share(&mut config.nemesis.at_favourite)),
+    ("nodes", |config| Some(Slot::U32(&mut config.nodes))),
+    ("clients", |config| Some(Slot::U32(&mut config.clients))),
+    ("operations", |config| Some(Slot::U64(&mut config.operations))),
+    ("safety", |config| Some(Slot::Time(&mut config.safety))),
+    ("max_steps", |_| None),
+    ("liveness.operations", |config| Some(Slot::U64(&mut config.liveness.operations))),
+    ("liveness.within", |config| Some(Slot::Time(&mut config.liveness.within))),
+    ("liveness.overtime", |_| None),
+    ("liveness.promise", |_| None),
+    ("require.max_outage", |_| None),
+    ("require.stable_leader", |_| None),
+    ("client.rate", |_| None),
+    ("client.think", |config| Some(Slot::DurationRange(&mut config.client.think))),
+    ("client.try_for", |config| Some(Slot::Time(&mut config.client.try_for))),
+    ("client.back_off", |config| Some(Slot::DurationRange(&mut config.client.back_off))),
+    ("client.give_up_after", |config| Some(Slot::Time(&mut config.client.give_up_after))),
+    ("client.keeps_id", |_| None),
+    ("client.value_bytes", |_| None),
+    ("network.delay", |config| Some(Slot::Delay(&mut config.network.delay))),
+    ("network.to_self", |config| Some(Slot::Time(&mut config.network.to_self))),
+    ("network.loss", |config| Some(Slot::Share(&mut config.network.loss))),
+    ("network.duplication", |config| Some(Slot::Share(&mut config.network.duplication))),
+    ("network.bandwidth", |config| Some(Slot::Bandwidth(&mut config.network.bandwidth))),
+    ("network.slow_links", |_| None),
+    ("network.flap", |config| Some(Slot::DurationRange(&mut config.network.flap))),
+    ("network.priorities", |config| Some(Slot::Priorities(&mut config.network.priorities))),
+    ("disk.sync", |config| Some(Slot::DurationRange(&mut config.disk.sync))),
+    ("disk.slow_sync", |config| Some(Slot::DurationRange(&mut config.disk.slow_sync))),
+    ("disk.torn", |config| Some(Slot::Share(&mut config.disk.torn))),
+    ("disk.checksums", |config| Some(Slot::Flag(&mut config.disk.checksums))),
+    ("disk.damaged_at_most", |config| Some(Slot::NodeCount(&mut config.disk.damaged_at_most))),
+    ("clock.drift_ppm", |config| Some(Slot::U32(&mut config.clock.drift_ppm))),
+    ("clock.offset", |config| Some(Slot::Time(&mut config.clock.offset))),
+    ("clock.jump", |config| Some(Slot::Time(&mut config.clock.jump))),
+    ("clock.strobe", |config| Some(Slot::DurationRange(&mut config.clock.strobe))),
+    ("process.slow_step", |config| Some(Slot::DurationRange(&mut config.process.slow_step))),
+    ("process.loop_up", |config| Some(Slot::DurationRange(&mut config.process.loop_up))),
+    ("process.loop_down", |config| Some(Slot::DurationRange(&mut config.process.loop_down))),
+    ("nemesis.at_favourite", |config| Some(Slot::Share(&mut config.nemesis.at_favourite))),
 ];
 
 impl Config {
     /// Returns the names of all settings that can be set one by one. A configuration prints with the same
     /// names.
     pub fn knobs() -> Vec<String> {
-        let schedules = FaultKind::scheduled().map(names::schedule);
+        let schedules = Fault::scheduled().map(|fault| format!("nemesis.{fault}"));
         KNOBS.iter().map(|(name, _)| (*name).to_owned()).chain(schedules).collect()
     }
 
@@ -133,13 +126,17 @@ impl Config {
     /// Fails if the setting is unknown or the value is malformed. [`Config::check`] validates the settings
     /// together.
     pub fn set_knob(&mut self, name: &str, value: &str) -> Result<(), KnobError> {
-        let slot = self.slot(name).ok_or_else(|| KnobError::Unknown { name: name.to_owned() })?;
-        let expected = slot.syntax();
-        slot.set(value.trim()).ok_or_else(|| KnobError::Value {
-            name: name.to_owned(),
-            value: value.to_owned(),
-            due: expected,
-        })
+        let text = value.trim();
+        let result = match self.slot(name) {
+            Some(slot) => {
+                let syntax = slot.syntax();
+                slot.set(text).ok_or(syntax)
+            }
+            None => {
+                self.set_optional(name, text).ok_or_else(|| KnobError::Unknown { name: name.to_owned() })?
+            }
+        };
+        result.map_err(|due| KnobError::Value { name: name.to_owned(), value: value.to_owned(), due })
     }
 
     fn slot(&mut self, name: &str) -> Option<Slot<'_>> {
@@ -147,7 +144,7 @@ impl Config {
             return Some(Slot::Load(self.load.entry(name.to_owned()).or_default()));
         }
         if let Some((_, field)) = KNOBS.iter().find(|(known, _)| *known == name) {
-            return Some(field(self));
+            return field(self);
         }
 
         Some(match name {
@@ -159,16 +156,15 @@ impl Config {
             other if let Some(fault) = scheduled_class(other) => {
                 Slot::FaultSchedule(fault, &mut self.nemesis.strikes)
             }
-            other => Slot::Extra(self.extra_slot(other)?),
+            _ => return None,
         })
     }
 }
 
-/// Returns the class that a name such as `nemesis.crash` schedules, among those that are injected at
-/// intervals (`striking`).
+/// Returns the class that a name such as `nemesis.crash` schedules.
 fn scheduled_class(name: &str) -> Option<Fault> {
-    let class = name.strip_prefix(NEMESIS)?;
-    Fault::striking().find(|fault| fault.name() == class)
+    let class = name.strip_prefix("nemesis.")?;
+    Fault::scheduled().find(|fault| fault.name() == class)
 }
 
 impl Strikes {
@@ -180,11 +176,7 @@ impl Strikes {
     }
 }
 
-impl<'a> Slot<'a> {
-    fn extra(config: &'a mut Config, name: &str) -> Self {
-        Slot::Extra(config.extra_slot(name).expect("the table names an extra setting"))
-    }
-
+impl Slot<'_> {
     /// Describes the syntax of a value of this type.
     fn syntax(&self) -> &'static str {
         match self {
@@ -201,7 +193,6 @@ impl<'a> Slot<'a> {
             Slot::Priorities(_) => "none, or \"3 changes in 1000 every 50us..500us\"",
             Slot::NodeList(_) => "names of nodes: \"n3 n4\"",
             Slot::Load(_) => "a word",
-            Slot::Extra(slot) => slot.syntax(),
             Slot::FaultSchedule(..) => Strikes::SYNTAX,
         }
     }
@@ -224,7 +215,6 @@ impl<'a> Slot<'a> {
             }
             Slot::NodeList(slot) => *slot = Some(super::lying::node_numbers(text)?),
             Slot::Load(slot) => text.clone_into(slot),
-            Slot::Extra(slot) => slot.set(text)?,
             Slot::FaultSchedule(fault, schedules) => {
                 if text == "none" {
                     schedules.remove(&fault);

@@ -6,10 +6,10 @@ use std::fmt;
 use std::time::Duration;
 
 use super::{Call, Deviation, Draw, Strike, StrikeKind};
-use crate::compat::Route;
 use crate::crashes::{CrashDraw, CrashPoint};
 use crate::draw::Site;
 use crate::fault_action::FaultAction;
+use crate::stored::Route;
 
 impl fmt::Display for Deviation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

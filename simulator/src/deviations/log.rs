@@ -15,7 +15,6 @@ use synod_protocol::{ClientId, NodeId, PacketId, Time};
 
 use super::{Call, Deviation, Draw, Strike, StrikeKind};
 use crate::clock::Clock;
-use crate::compat::{DrawId, Route};
 use crate::config::Config;
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site, nanos};
@@ -23,6 +22,7 @@ use crate::engine::{Engine, node_index};
 use crate::fault_action::FaultAction;
 use crate::nemesis::Injection;
 use crate::network::Delivery;
+use crate::stored::{DrawId, Route};
 
 /// The nominal values of the decisions about a packet's loss, and about the delay of its duplicate.
 const NOT_LOST: i64 = 0;

@@ -11,7 +11,7 @@ use super::{Call, Deviation, Draw, Strike, StrikeKind};
 use crate::Config;
 use crate::draw::Site;
 use crate::shrinking::{Progress, report_progress};
-use crate::untimed::removal::{Trial, remove_chunks, remove_pairs};
+use synod_protocol_harness::removal::{Trial, remove_chunks, remove_pairs};
 
 /// The caller's verdict on one trial run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

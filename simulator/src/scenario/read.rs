@@ -16,12 +16,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::{Action, Moment, Rule, Scenario, Target, When, Who};
-use crate::compat::kinds_without_variant;
-use crate::config::{
-    KnobError, Override,
-    names::{self, CALL},
-    parse_duration_range,
-};
+use crate::config::{KnobError, Override, parse_duration_range};
 use crate::{Config, Fault, Shape};
 
 /// The names that a scenario may use and the simulator does not know.
@@ -93,7 +88,7 @@ impl Reader<'_> {
         })?;
         let calls = self.optional(table, "call", |reader, value| reader.list_of(value, Reader::call))?;
         for (call, nth) in calls.into_iter().flatten().zip(1..) {
-            settings.push((format!("{CALL}{nth}"), call));
+            settings.push((format!("client.call.{nth}"), call));
         }
 
         let faults = faults.unwrap_or_default();
@@ -103,7 +98,7 @@ impl Reader<'_> {
         for (targets, rule) in targets.iter().zip(1..) {
             for (target, action) in targets.iter().zip(1..) {
                 if let Some(target) = target {
-                    settings.push((names::target(rule, action), target.to_string()));
+                    settings.push((format!("target.{rule}.{action}"), target.to_string()));
                 }
             }
         }
@@ -202,7 +197,7 @@ impl Reader<'_> {
 
         let call = format!("{} {who} {request}", at.replace(' ', ""));
         let what = "a call needs a request and one node, such as who = \"n5\"";
-        let is_valid = !who.contains(' ') && Config::new(0).set_knob(CALL, &call).is_ok();
+        let is_valid = !who.contains(' ') && Config::new(0).set_knob("client.call.1", &call).is_ok();
         if is_valid { Ok(call) } else { Err(self.error(table.at, what.into())) }
     }
 
@@ -253,7 +248,7 @@ impl Reader<'_> {
 
     fn fault(&self, value: Value<'_>) -> Parsed<Fault> {
         self.reject_setting_only_fault(value)?;
-        self.one_of(value, "fault class", Fault::named().map(|fault| (fault.name(), fault)))
+        self.one_of(value, "fault class", Fault::ALL.iter().map(|fault| (fault.name(), *fault)))
     }
 
     /// Parses a fault that strikes at a moment, such as a crash. The other classes change links, disks or
@@ -263,19 +258,17 @@ impl Reader<'_> {
         self.one_of(value, "injectable fault", Fault::striking().map(|fault| (fault.name(), fault)))
     }
 
-    /// Rejects a kind of fault that has no variant in [`Fault`], and names the setting that enables it
-    /// instead.
+    /// Rejects the classes that a scenario cannot name, and says how to enable them.
     fn reject_setting_only_fault(&self, value: Value<'_>) -> Parsed<()> {
         let name = self.text_of(value)?;
-        let Some((setting, schedule)) =
-            kinds_without_variant().find(|kind| kind.name() == name).and_then(Config::fault_setting)
-        else {
-            return Ok(());
+        let remedy = match Fault::named(name) {
+            Some(Fault::PowerFailure) => {
+                "write nemesis.power-failure = \"every 2000ms..10000ms for 500ms..3000ms\" under [config]"
+            }
+            Some(Fault::OldDisk) => "only a sweep injects it, with --faults old-disk",
+            _ => return Ok(()),
         };
-        Err(self.error(
-            value.span(),
-            format!("{name} cannot be named here; write {setting} = \"{schedule}\" under [config]"),
-        ))
+        Err(self.error(value.span(), format!("{name} cannot be named here; {remedy}")))
     }
 
     /// Parses the shape of a partition, which decides the links that it cuts.

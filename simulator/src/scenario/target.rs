@@ -1,9 +1,4 @@
-//! The targets of a scenario's actions for which [`Who`](super::Who) has no variant: a follower, a set of
-//! nodes, or one link.
-//!
-//! Users' programs match on `Who` and build `Action`s field by field, so neither type can be extended. Such a
-//! target is therefore the setting `target.RULE.ACTION`, with a value such as `follower`, `n1 n3` or
-//! `leader -> n2`. It replaces the `who` of that action. Both numbers count from 1.
+//! The victims of a scenario's action that depend on roles or on each other.
 use std::fmt;
 
 use synod_protocol::NodeId;
@@ -12,8 +7,10 @@ use super::Action;
 use crate::partition::{self, Cut};
 use crate::{Draws, Fault};
 
+/// A follower, a set of nodes, or one link: `follower`, `n1 n3` or `leader -> n2`. The setting
+/// `target.RULE.ACTION` puts it in place of an action's [`Who`](super::Who).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Target {
+pub struct Target {
     members: Vec<Member>,
     /// Whether the target is the link from the first member to the second, and not the members themselves.
     is_link: bool,

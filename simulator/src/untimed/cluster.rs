@@ -7,14 +7,15 @@ use std::{collections::VecDeque, time::Duration};
 
 use synod_protocol::{
     Answer, ClientCall, ClientId, Effects, Input, Node, NodeId, Nodes, Observer, PacketId, Place, Step,
-    StepKind, Time, Violation, compat, failure::Failure, fault::FaultEvent, liars::Liars,
+    StepKind, Time, Violation, fault::FaultEvent, liars::Liars,
 };
 
 use super::flights::{Content, Flight, FlightIndex, Flights, Link};
 use super::{Action, Address, RandomChoices};
 use crate::LivenessPromise;
-use crate::assertion::{describe_input, install_hook as install_panic_hook};
+use crate::assertion::describe_input;
 use crate::sorted_map::SortedMap;
+use synod_protocol_harness::panics::install_hook as install_panic_hook;
 
 mod nodes;
 mod timers;
@@ -34,7 +35,7 @@ pub struct UntimedCluster<N: Node, O> {
     /// The message that tells a node of a new connection, if the nodes ask for links like TCP.
     reconnect_notice: Option<N::Message>,
     observer: O,
-    failure: Option<Failure>,
+    failure: Option<Violation>,
     now: Time,
     /// How long an action takes.
     action_duration: Duration,
@@ -219,8 +220,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
         // The trace begins with one step for each planned Byzantine fault.
         for event in liars.faults().into_iter().map(FaultEvent::Byzantine) {
-            let what = StepKind::Fault { what: compat::fault_text(&event).into() };
-            cluster.emit_with(Place::Network, what, Some(&event));
+            cluster.emit(Place::Network, StepKind::fault(event));
         }
         for id in (1..=nodes_and_twins).map(NodeId) {
             // A first boot takes the choices that `Action::ChooseAtStart` has pinned, and the choices that it
@@ -431,15 +431,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns the first violation that the observer reported, or the first panic of a node.
     pub fn violation(&self) -> Option<&Violation> {
-        self.failure().map(Failure::violation)
-    }
-
-    pub(super) fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
 
     pub(super) fn fail(&mut self, violation: Violation) {
-        self.failure.get_or_insert(violation.into());
+        self.failure.get_or_insert(violation);
     }
 
     /// Returns the nodes that are up.
@@ -473,17 +469,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.observer
     }
 
-    fn emit(&mut self, place: Place, what: StepKind<'_, N>) -> u64 {
-        self.emit_with(place, what, None)
-    }
-
     /// Shows a step to the observer, and returns its number.
-    fn emit_with(&mut self, place: Place, what: StepKind<'_, N>, fault_event: Option<&FaultEvent>) -> u64 {
+    fn emit(&mut self, place: Place, what: StepKind<'_, N>) -> u64 {
         let number = self.next_step;
         if self.failure.is_none() {
             self.next_step += 1;
             let step = Step { number, at: self.now, place, what };
-            let nodes = Nodes::new(&self.nodes).with_liars(self.liars).with_fault_event(fault_event);
+            let nodes = Nodes::new(&self.nodes).with_liars(self.liars);
             let nodes = nodes.with_old_disk(self.old_disk_of.is_some());
             if let Err(violation) = self.observer.observe(&step, nodes) {
                 self.fail(violation);

@@ -6,9 +6,7 @@
 //! then how the cluster behaves from there on (`afterwards`).
 use std::cell::RefCell;
 
-use synod_protocol::{
-    ClientCall, Node, NodeId, NodePanic, Nodes, Observer, Violation, ViolationKind, failure::Failure,
-};
+use synod_protocol::{Cause, ClientCall, Node, NodeId, Nodes, Observer, Violation};
 
 use super::{Action, RandomChoices, UntimedCluster};
 use crate::{DynObserver, ReuseResponse};
@@ -19,7 +17,7 @@ pub trait Judge<N: Node> {
     type Watch: Observer<N>;
 
     /// Returns the smallest number of nodes of a cluster.
-    fn least_nodes(&self) -> u32 {
+    fn min_nodes(&self) -> u32 {
         1
     }
 
@@ -126,10 +124,9 @@ pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     judge: &J,
     nodes: u32,
     actions: &[Action<N>],
-    original_failure: &Failure,
+    original_failure: &Violation,
 ) -> Option<Vec<Action<N>>> {
-    let ViolationKind::Panic(NodePanic { node, activity: Some(activity), .. }) = original_failure.kind()
-    else {
+    let Cause::Panic { node, activity: Some(activity) } = original_failure.cause() else {
         return None;
     };
 
@@ -142,18 +139,13 @@ pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     // Try first the actions whose input the panic names. The others may still fit, because a request's
     // description has a client id, which can differ in this replay.
     let (named_in_panic, others): (Vec<_>, Vec<_>) =
-        cluster.enabled_at(node).into_iter().partition(|(_, input)| activity.contains(input));
+        cluster.enabled_at(*node).into_iter().partition(|(_, input)| activity.contains(input));
     named_in_panic.into_iter().chain(others).take(MAX_PANIC_CANDIDATES).find_map(|(action, _)| {
         let actions: Vec<_> = actions.iter().cloned().chain([action]).collect();
         let (violation, ()) = play(judge, nodes, &actions, ());
-        original_failure.is_same(&violation?.into()).then_some(actions)
+        original_failure.is_same(&violation?).then_some(actions)
     })
 }
 
 /// `with_last_action` tries at most this many actions to reproduce a panic.
 const MAX_PANIC_CANDIDATES: usize = 64;
-
-/// Returns whether both violate the same property. Assertions must be at the same place in the source.
-pub fn is_same(one: &Violation, other: &Violation) -> bool {
-    Failure::from(one.clone()).is_same(&other.clone().into())
-}

@@ -8,13 +8,12 @@
 //! 3. `minimise` translates the result back, and spells out the actions that the list only implies.
 use std::cell::{OnceCell, RefCell};
 
-use synod_protocol::{Node, failure::Failure};
+use synod_protocol::Node;
 
 use super::consequences::remove_with_consequences;
 use super::interning::{InternedAction, Interner};
 use super::judge::with_last_action;
 use super::random_choices::with_choices_pinned;
-use super::removal::{remove_chunks, remove_pairs, shortest_prefix, shortest_suffix};
 use super::rounds::{ActionRole, remove_rounds};
 use super::runner::TypedRunner;
 use super::shrinker::Shrinker;
@@ -22,6 +21,7 @@ use super::simplify;
 use super::timeouts::shrink_as_timeouts;
 use super::{Action, Counterexample, Judge, RandomChoices};
 use crate::repeat::with_each_response;
+use synod_protocol_harness::removal::{remove_chunks, remove_pairs, shortest_prefix, shortest_suffix};
 
 /// The shortest list that was found.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
     failing: Counterexample<N>,
     budget: u64,
 ) -> Option<Minimised<N>> {
-    let wanted = Failure::from(failing.violation);
+    let wanted = failing.violation;
     // A step that panics is never recorded, so its action has to be found and appended.
     let completed = with_last_action(judge, failing.nodes, &failing.actions, &wanted);
     let actions = completed.unwrap_or(failing.actions);
@@ -70,7 +70,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
     let is_cut_short = shrinker.is_budget_spent();
 
     // Run the result once more, because the violation's message may have changed.
-    let violation = shrinker.final_failure(nodes, &actions)?.into_violation();
+    let violation = shrinker.final_failure(nodes, &actions)?;
     let Shrinker { tries, carried_out, .. } = shrinker;
 
     // During shrinking, an unpinned choice had the same value in every step. A replay must get those values,

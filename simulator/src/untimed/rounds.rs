@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use super::Address;
-use super::removal::Trial;
+use synod_protocol_harness::removal::Trial;
 
 /// The role of an action in a round.
 pub(super) enum ActionRole<'a> {
@@ -120,9 +120,8 @@ fn burst_subsets(bursts: usize) -> impl Iterator<Item = Vec<usize>> {
 mod tests {
     use synod_protocol::{NodeId, Place};
 
-    use super::super::removal::tests::BudgetedTrial;
-    use super::super::removal::{remove_chunks, remove_pairs};
     use super::*;
+    use synod_protocol_harness::removal::{remove_chunks, remove_pairs};
 
     #[test]
     fn contiguous_subsets_come_first_and_longest_first() {
@@ -175,8 +174,22 @@ mod tests {
             .collect();
         // Two rounds make a burst.
         let role_of = |index: u32| ActionRole::Delivery(&addresses[(index / 4 * 2 + index % 2) as usize]);
-        let mut trial = BudgetedTrial { budget: 50, tries_over_budget: 0 };
+        let mut trial = FiftyTries(0);
         assert_eq!(remove_rounds((0..800).collect(), &role_of, &mut trial).len(), 800);
-        assert_eq!((trial.budget, trial.tries_over_budget), (0, 0));
+        assert_eq!(trial.0, 50);
+    }
+
+    /// Counts the tries, of which none fails.
+    struct FiftyTries(usize);
+
+    impl Trial for FiftyTries {
+        fn fails(&mut self, _: &[u32]) -> Option<Vec<u32>> {
+            self.0 += 1;
+            None
+        }
+
+        fn is_budget_spent(&self) -> bool {
+            self.0 >= 50
+        }
     }
 }

@@ -5,9 +5,7 @@
 //! calls only the trait [`Runner`]. [`TypedRunner`] implements that trait with an algorithm's own types.
 use std::cell::{OnceCell, RefCell};
 
-use synod_protocol::{
-    ClientCall, Node, Nodes, Observer, PacketId, Step, StepKind, Violation, failure::Failure,
-};
+use synod_protocol::{ClientCall, Node, Nodes, Observer, PacketId, Step, StepKind, Violation};
 
 use super::interning::{InternedAction, Interner};
 use super::timeouts::{MAX_TICKS, TIMEOUT};
@@ -48,7 +46,7 @@ pub(super) trait Runner {
 pub(super) struct Run {
     /// The indices of the actions that could happen.
     pub(super) executed: Vec<u32>,
-    pub(super) failure: Option<Failure>,
+    pub(super) failure: Option<Violation>,
 }
 
 /// The algorithm under test, and the timers and requests of the list that is shrunk.
@@ -144,7 +142,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
 
 impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
     fn min_nodes(&self) -> u32 {
-        self.judge.least_nodes()
+        self.judge.min_nodes()
     }
 
     fn tick_and_flush(&self) -> [Option<u32>; 2] {
@@ -210,11 +208,8 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         // `judge.end` may run the cluster on with further calls, which are in no list, so check the order
         // before it.
         let keeps_request_order = self.keeps_request_order(cluster.calls());
-        let failure = if needs_final_checks {
-            self.judge.end(&mut cluster).map(Failure::from)
-        } else {
-            cluster.failure().cloned()
-        };
+        let failure =
+            if needs_final_checks { self.judge.end(&mut cluster) } else { cluster.violation().cloned() };
         Run { executed, failure: if keeps_request_order { failure } else { None } }
     }
 

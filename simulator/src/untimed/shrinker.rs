@@ -6,19 +6,19 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
-use synod_protocol::failure::Failure;
+use synod_protocol::Violation;
 
 use super::Action;
 use super::interning::InternedAction;
-use super::removal;
 use super::runner::{Run, Runner};
 use crate::shrinking::{Progress, report_progress};
+use synod_protocol_harness::removal;
 
 pub(super) struct Shrinker<'a> {
     /// Replays a list, and checks the invariants.
     pub(super) runner: &'a dyn Runner,
     /// The violation that a list must end in.
-    target_failure: Failure,
+    target_failure: Violation,
     /// Whether the violation shows only in the final checks, such as that of the clients' history. Each trial
     /// then makes them.
     needs_final_checks: bool,
@@ -36,11 +36,11 @@ pub(super) struct Shrinker<'a> {
 pub(super) struct Failed {
     /// The indices of the actions that were executed before the violation.
     pub(super) executed: Vec<u32>,
-    pub(super) failure: Failure,
+    pub(super) failure: Violation,
 }
 
 impl<'a> Shrinker<'a> {
-    pub(super) fn new(runner: &'a dyn Runner, target_failure: Failure, budget: u64) -> Self {
+    pub(super) fn new(runner: &'a dyn Runner, target_failure: Violation, budget: u64) -> Self {
         Shrinker {
             runner,
             target_failure,
@@ -74,7 +74,7 @@ impl<'a> Shrinker<'a> {
     }
 
     /// Makes the final run, even if the budget is spent.
-    pub(super) fn final_failure(&mut self, nodes: u32, actions: &[InternedAction]) -> Option<Failure> {
+    pub(super) fn final_failure(&mut self, nodes: u32, actions: &[InternedAction]) -> Option<Violation> {
         self.budget = u64::MAX;
         self.run(nodes, actions).map(|failed| failed.failure)
     }

@@ -14,8 +14,8 @@
 use super::Action;
 use super::interning::InternedAction;
 use super::minimise::PAIRS_UP_TO;
-use super::removal::{remove_chunks, remove_pairs};
 use super::shrinker::Shrinker;
+use synod_protocol_harness::removal::{remove_chunks, remove_pairs};
 
 /// The timer id of the placeholder. Firing it ticks the node until the node sends a message.
 pub(super) const TIMEOUT: u32 = u32::MAX;

@@ -23,18 +23,8 @@ pub struct WalkOptions<'a, N: Node> {
 }
 
 /// Makes one random walk, up to its first violation, and returns the actions that happened. No node loses its
-/// disk.
+/// disk. `reuse_response` inserts an earlier call's response into a new request.
 pub fn random_walk<N: Node, O: Observer<N>>(
-    cluster: &mut UntimedCluster<N, O>,
-    seed: u64,
-    options: &WalkOptions<'_, N>,
-) -> Vec<Action<N>> {
-    random_walk_repeating(cluster, seed, options, None)
-}
-
-/// Works like [`random_walk`], with clients that reuse earlier responses.
-/// The function `reuse_response` inserts an earlier call's response into a new request.
-pub fn random_walk_repeating<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,

@@ -126,7 +126,7 @@ impl Node for Counter {
 
 /// Configures 3 s in which faults may occur. Five calls must then succeed within 5 s.
 fn short_config(seed: u64) -> Config {
-    let liveness = LivenessGoal { operations: 5, within: MS(5_000) };
+    let liveness = LivenessGoal::new(5, MS(5_000));
     let mut config =
         Config { nodes: 3, clients: 2, operations: 1_000, safety: MS(3_000), liveness, ..Config::new(seed) };
     config.client.think = MS(0)..MS(200);
@@ -236,7 +236,7 @@ fn notices_of(fault: &str) -> Vec<(u32, u32, u64)> {
     let config =
         short_config(1).with_scenario(Scenario::read(&text, Vocabulary::default()).expect("a scenario"));
     let mut recording = Recording::default();
-    let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+    let liveness = LivenessGoal::new(0, Duration::ZERO);
     assert_eq!(run(Config { liveness, ..config }, CORRECT, &mut recording).violation, None);
     let notices = handled_messages(recording.steps())
         .into_iter()
@@ -282,7 +282,7 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
         let mut cluster = UntimedCluster::new(3, CORRECT, (Recording::default(), Checker::new(CORRECT)));
         let (reuse_response, lost_disks) = (None, None);
         let mut actions = match seed % 2 {
-            0 => random_walk(&mut cluster, seed, &options),
+            0 => random_walk(&mut cluster, seed, &options, None),
             _ => with_late_replies(&mut cluster, seed, &options, reuse_response, lost_disks),
         };
         let (liveness, _actions) = run_fault_free(&mut cluster, &check);
@@ -351,7 +351,7 @@ const PANICS_ON_RECONNECT: Settings = Settings { panics_after: Some(3), ..CORREC
 /// Tells the shrinker how to build the buggy cluster. There is no invariant, because the node's own panic is
 /// the violation.
 fn panic_judge() -> impl Judge<Counter> {
-    ObserverJudge { least_nodes: 1, config: |nodes| Settings { nodes, ..PANICS_ON_RECONNECT }, watch: || () }
+    ObserverJudge { min_nodes: 1, config: |nodes| Settings { nodes, ..PANICS_ON_RECONNECT }, watch: || () }
 }
 
 fn counterexample_of(seed: u64) -> Option<Counterexample<Counter>> {

@@ -286,7 +286,7 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
         let violation = outcome.violation.expect("it fails");
         let found = Counterexample { nodes: 3, actions: extractor.into_actions(), violation };
         // The list of actions does not fail if the shrinker returns nothing for it.
-        let judge = ObserverJudge { least_nodes: 1, config: |_| Some(bug), watch: OneHolder::default };
+        let judge = ObserverJudge { min_nodes: 1, config: |_| Some(bug), watch: OneHolder::default };
         let budget = 2_000_000;
         assert_eq!(untimed::minimise(&judge, found, budget), None, "seed {seed}");
 

@@ -91,7 +91,7 @@ impl Observer<EarlySender> for NothingForgotten {
 
 fn run(seed: u64, faults: &[Fault], observer: &mut dyn Observer<EarlySender>) -> Option<Violation> {
     // Clients make up to 300 calls, and no progress is required after the faults.
-    let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+    let liveness = LivenessGoal::new(0, Duration::ZERO);
     let mut config = Config { nodes: 3, operations: 300, liveness, ..Config::new(seed) }.with_faults(faults);
     config.process.may_wipe = faults.contains(&Fault::Wipe);
     config.client.think = Duration::ZERO..Duration::from_millis(400);

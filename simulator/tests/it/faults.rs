@@ -70,12 +70,12 @@ fn a_loss_that_is_removed_leaves_the_delays_of_the_packets_as_they_were() {
 #[test]
 fn names_are_read_and_printed() {
     for fault in Fault::DEFAULT {
-        assert_eq!(fault.to_string().parse(), Ok(fault));
+        assert_eq!(Fault::named(&fault.to_string()), Some(fault));
     }
-    assert_eq!(Fault::list("crash, one-way"), Ok(vec![Fault::Crash, Fault::OneWay]));
-    assert_eq!(Fault::list("all"), Ok(Fault::DEFAULT.to_vec()));
-    assert_eq!(Fault::list("none"), Ok(vec![]));
-    let error = Fault::list("crash,flood").expect_err("no such class").to_string();
+    assert_eq!(synod_simulator::parse_faults("crash, one-way"), Ok(vec![Fault::Crash, Fault::OneWay]));
+    assert_eq!(synod_simulator::parse_faults("all"), Ok(Fault::DEFAULT.to_vec()));
+    assert_eq!(synod_simulator::parse_faults("none"), Ok(vec![]));
+    let error = synod_simulator::parse_faults("crash,flood").expect_err("no such class");
     assert!(error.contains("\"flood\"") && error.contains("partition"), "{error}");
 }
 

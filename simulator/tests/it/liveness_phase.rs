@@ -43,7 +43,7 @@ fn after_random_walk(
         request: &unique_values,
         is_favourite: &|_| false,
     };
-    random_walk(&mut cluster, seed, &options);
+    random_walk(&mut cluster, seed, &options, None);
     assert_eq!(cluster.violation(), None, "seed {seed}");
 
     // The cluster gets this much virtual time to answer a new call of each client.

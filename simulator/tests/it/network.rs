@@ -13,7 +13,7 @@ use crate::toys::{Ledger, fault_text, handled_messages, run, short_config, trace
 fn cuts(steps: &[Step<'static, Ledger>]) -> Vec<(Time, Time, String)> {
     let mut cuts = Vec::new();
     for (step, index) in steps.iter().zip(1..) {
-        let StepKind::Fault { what } = &step.what else { continue };
+        let StepKind::Fault { what, .. } = &step.what else { continue };
         if what.starts_with("cut") || what.starts_with("one-way") || what.starts_with("ring") {
             let healed = format!("healed: {what}");
             // The announcement of the liveness phase also ends a cut.
@@ -33,7 +33,7 @@ fn parse_nodes(names: &str) -> Vec<NodeId> {
 /// others.
 fn full_length_config(seed: u64) -> Config {
     // A goal of zero calls turns that phase off.
-    let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+    let liveness = LivenessGoal::new(0, Duration::ZERO);
     Config { operations: u64::MAX, liveness, ..short_config(seed) }
 }
 
@@ -242,7 +242,7 @@ fn partitions_are_known_while_they_last() {
         let mut steps_without_partition = 0;
         for seed in 0..8 {
             let mut partitions = Partitions::default();
-            let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+            let liveness = LivenessGoal::new(0, Duration::ZERO);
             for step in trace_of(Config { liveness, ..short_config(seed) }.with_faults(&[fault])) {
                 partitions.watch(&step);
                 steps_without_partition += u64::from(!partitions.is_any());

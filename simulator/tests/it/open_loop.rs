@@ -96,7 +96,7 @@ fn bad_rates_and_too_many_calls_are_refused() {
     let mut config = open_loop_config("5", 1);
     // The rate is a setting of the simulator, and must not appear among the parameters of the algorithm's
     // workload.
-    assert!(config.workload().is_empty() && config.to_string().contains("\nclient.rate = 5\n"));
+    assert!(config.load.is_empty() && config.to_string().contains("\nclient.rate = 5\n"));
     config.set_knob("client.rate", "none").expect("it ends the open loop");
     assert!(!config.is_open_loop());
 }
@@ -116,7 +116,7 @@ fn every_lasting_fault_begins_and_ends_an_outage() {
         for step in trace_of(config) {
             let was_in_outage = outages.is_any();
             match (&step.what, step.place) {
-                (StepKind::Fault { what }, _) => outages.announce(what),
+                (StepKind::Fault { event, .. }, _) => outages.record(event),
                 (StepKind::Booted { .. }, Place::Node(node)) => outages.set_up(node, true),
                 (StepKind::Crashed { .. }, Place::Node(node)) => outages.set_up(node, false),
                 _ => {}

@@ -95,7 +95,7 @@ fn simulate(config: Config, changes: usize) -> Outcome<Relay> {
 
 fn config(seed: u64, change_points: Option<u32>) -> Config {
     // A goal of no operations turns the liveness check off.
-    let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+    let liveness = LivenessGoal::new(0, Duration::ZERO);
     let mut config = Config { nodes: NODES, clients: 10, operations: 500, liveness, ..Config::new(seed) };
     let ms = Duration::from_millis;
     config.client.think = ms(0)..ms(20);

@@ -93,7 +93,7 @@ impl Observer<Teller> for NothingVanishes {
 
 /// Returns a run with crashes and slow disks, and without a liveness phase.
 fn config(seed: u64) -> Config {
-    let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+    let liveness = LivenessGoal::new(0, Duration::ZERO);
     Config { nodes: 3, operations: 2_000, liveness, ..Config::new(seed) }
         .with_faults(&[Fault::Crash, Fault::Disk])
 }

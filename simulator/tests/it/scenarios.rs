@@ -154,8 +154,9 @@ fn after_the_heal_nothing_strikes_and_all_are_up() {
         let secs = Duration::from_secs;
         // These are the faults that a rule can schedule, except `Disconnect`, and `Wipe`, which a ledger does
         // not survive.
-        let all_faults =
-            Fault::STRIKES[..17].iter().map(|&fault| Action::new(fault, secs(1)..secs(4)).who(Who::Minority));
+        let all_faults = Vec::from_iter(
+            Fault::striking().take(17).map(|fault| Action::new(fault, secs(1)..secs(4)).who(Who::Minority)),
+        );
         let scenario = Scenario::new("")
             .faults(&[Fault::Loss, Fault::Crash, Fault::Partition, Fault::Pause, Fault::Bandwidth])
             .every(MS(300)..MS(900), all_faults.clone())
@@ -198,7 +199,7 @@ fn after_the_heal_nothing_strikes_and_all_are_up() {
 /// Every class that can be scheduled works by its name, and alone.
 #[test]
 fn each_fault_strikes_by_rule() {
-    for fault in Fault::STRIKES.into_iter().filter(|fault| *fault != Fault::Wipe) {
+    for fault in Fault::striking().filter(|fault| ![Fault::Wipe, Fault::Disconnect].contains(fault)) {
         let text = format!(
             "[[rule]]\nevery = \"400ms..800ms\"\npick = [{{ do = \"{fault}\", lasts = \"200ms..600ms\" }}]\n"
         );
@@ -431,10 +432,7 @@ fn knobs_are_set_by_name() {
     config.set_knob("network.bandwidth", "20_000").expect("a bandwidth");
     config.set_knob("network.bandwidth", "unlimited").expect("none");
     // Each printed line begins with the name that sets the setting.
-    let mut with_all_faults = Config::new(1).with_faults(&Fault::DEFAULT);
-    for (name, value) in synod_protocol::fault::FaultKind::scheduled().filter_map(Config::fault_setting) {
-        with_all_faults.set_knob(&name, &value).expect("a schedule");
-    }
+    let mut with_all_faults = Config::new(1).with_faults(Fault::ALL);
     with_all_faults.set_knob("client.value_bytes", "8192").expect("a size");
     with_all_faults.set_knob("network.slow_links", "16_000 to n3").expect("a rate");
     let printed = with_all_faults.to_string();

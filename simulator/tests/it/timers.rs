@@ -59,7 +59,7 @@ fn each_of_thousands_of_timers_fires_once_and_as_itself() {
     const TICKS: u32 = 1_000;
     for faults in [&[][..], &[Fault::Pause]] {
         // The run has no clients, so a goal of zero calls turns its liveness phase off.
-        let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+        let liveness = LivenessGoal::new(0, Duration::ZERO);
         let fault_phase = Duration::from_secs(120);
         let config = Config {
             nodes: 3,

@@ -23,7 +23,7 @@ const PROTECTED: NodeId = NodeId(5);
 fn is_fault_at(step: &Step<'static, Ledger>, id: NodeId) -> bool {
     match &step.what {
         StepKind::Crashed { .. } | StepKind::Ended { .. } => step.place == Place::Node(id),
-        StepKind::Fault { what }
+        StepKind::Fault { what, .. }
             if what.starts_with("paused") || what.contains("disk") || what.contains("clock") =>
         {
             what.split(' ').any(|word| word == id.to_string())

@@ -263,15 +263,15 @@ impl Observer<Ledger> for MajorityHoldsAcked {
 /// Describes an algorithm to the shrinker: its smallest cluster, its configuration for a number of nodes, and
 /// a function that creates the observer which does all checks.
 pub(crate) struct ObserverJudge<C, W> {
-    pub(crate) least_nodes: u32,
+    pub(crate) min_nodes: u32,
     pub(crate) config: C,
     pub(crate) watch: W,
 }
 
 impl<N: Node, O: Observer<N>, C: Fn(u32) -> N::Config, W: Fn() -> O> Judge<N> for ObserverJudge<C, W> {
     type Watch = O;
-    fn least_nodes(&self) -> u32 {
-        self.least_nodes
+    fn min_nodes(&self) -> u32 {
+        self.min_nodes
     }
     fn config(&self, nodes: u32) -> N::Config {
         (self.config)(nodes)
@@ -368,7 +368,7 @@ pub(crate) fn clock_errors(steps: &[Step<'static, Ledger>], node: Place) -> Vec<
 
 /// Returns the text of a step that announces a fault or its end.
 pub(crate) fn fault_text<'a>(step: &'a Step<'_, Ledger>) -> Option<&'a str> {
-    if let StepKind::Fault { what } = &step.what { Some(what) } else { None }
+    if let StepKind::Fault { what, .. } = &step.what { Some(what) } else { None }
 }
 
 /// Returns all fault announcements before the liveness phase, with their times.
@@ -382,7 +382,7 @@ pub(crate) fn fault_spans(steps: &[Step<'static, Ledger>], begins_with: &str) ->
     let mut open = BTreeMap::new();
     let mut spans = Vec::new();
     for step in steps {
-        let StepKind::Fault { what } = &step.what else { continue };
+        let StepKind::Fault { what, .. } = &step.what else { continue };
         if what.starts_with(begins_with) {
             open.insert(what.to_string(), step.at);
         } else if let Some(what) = what.strip_prefix("healed: ") {

@@ -7,7 +7,7 @@
 use synod_protocol::contract::Checker;
 use synod_protocol::{ClientId, Input, NodeId, Nodes, Observer, Place, Recording, Step, StepKind, Violation};
 use synod_simulator::untimed::{
-    Action, ActionExtractor, Address, Counterexample, Judge, UntimedCluster, is_same, minimise, play,
+    Action, ActionExtractor, Address, Counterexample, Judge, UntimedCluster, minimise, play,
 };
 use synod_simulator::{Config, Fault, Simulation};
 
@@ -39,7 +39,7 @@ const UNTIMED_FAULTS: &[Fault] = &[
 /// its invariant.
 fn ledger_judge(bug: Option<Bug>) -> impl Judge<Ledger> {
     ObserverJudge {
-        least_nodes: 1,
+        min_nodes: 1,
         config: move |nodes| ledger_config(nodes, bug),
         watch: MajorityHoldsAcked::default,
     }
@@ -147,7 +147,7 @@ fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
 
     let minimised = minimise(&judge, found.clone(), SHRINK_BUDGET).expect("it fails without its times");
     let shrunk: &Counterexample<Ledger> = &minimised.tale;
-    let violates_same_property = is_same(&shrunk.violation, &violation);
+    let violates_same_property = shrunk.violation.is_same(&violation);
     assert!(violates_same_property);
     assert!(!minimised.is_cut_short);
 
@@ -383,7 +383,7 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
     for (mut actions, after_an_odd_number) in [(two, false), (three, true)] {
         actions.push(request(4, 1, 100));
         let watch = || FailsWhenBalanced { after_an_odd_number, ..FailsWhenBalanced::default() };
-        let judge = ObserverJudge { least_nodes: 5, config: |nodes| ledger_config(nodes, None), watch };
+        let judge = ObserverJudge { min_nodes: 5, config: |nodes| ledger_config(nodes, None), watch };
         let (violation, ()) = play(&judge, 5, &actions, ());
         let found =
             Counterexample { nodes: 5, actions, violation: violation.expect("the counts are balanced") };

@@ -10,21 +10,18 @@ use snapshot::Snapshot;
 use stream::Stream;
 
 /// The algorithm that `synod run snapshot` runs.
-pub const SNAPSHOT: Listing = Listing {
+pub const SNAPSHOT: Entry = Entry {
     other_names: &["chandy-lamport", "Chandy-Lamport"],
-    ..Listing::of(
-        Entry::of::<Snapshot>("a consistent snapshot of a running system (Chandy & Lamport 1985)")
-            .with_trace_validation::<Snapshot>()
-            .with_model_checking::<Snapshot>(),
-    )
+    ..Entry::of::<Snapshot>("a consistent snapshot of a running system (Chandy & Lamport 1985)")
+        .with_trace_validation::<Snapshot>()
+        .with_model_checking::<Snapshot>()
 };
 
 /// The algorithm that `synod run stream` runs.
-pub const STREAM: Listing = Listing::of(
+pub const STREAM: Entry =
     Entry::of::<Stream>("checkpoints of a stream, by aligned or unaligned barriers (Carbone et al. 2015)")
         .with_trace_validation::<Stream>()
-        .with_model_checking::<Stream>(),
-);
+        .with_model_checking::<Stream>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

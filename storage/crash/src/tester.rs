@@ -4,6 +4,8 @@
 //! everything, nothing, only one change, or all but one change or sector.
 use std::{fmt, ops::Range};
 
+use synod_protocol_harness::removal::remove_chunks;
+
 use crate::{
     Fault, Rng, SimFolder, Subject,
     disk::Kept,
@@ -236,24 +238,14 @@ impl CrashTest {
     /// Removes ever smaller runs of operations, until no single operation can go.
     fn shrink<S: Subject>(&self, subject: &S, mut found: Counterexample<S::Op>) -> Counterexample<S::Op> {
         let seed = found.failure.seed;
-        let mut size = found.failure.ops.len();
+        let all = found.failure.ops.clone();
         let mut rng = Rng::new(seed);
-        while size > 0 {
-            let length = found.failure.ops.len();
-            let mut start = 0;
-            while start < found.failure.ops.len() {
-                let mut ops = found.failure.ops.clone();
-                ops.drain(start..ops.len().min(start + size));
-                let fails = |_| self.explore(subject, &ops, seed, &mut rng, &mut Report::default()).err();
-                match (0..1 + SHRINK_OPS / (ops.len() + 1)).find_map(fails) {
-                    Some(shorter) => found = shorter,
-                    None => start += size,
-                }
-            }
-            if size > 1 || found.failure.ops.len() == length {
-                size /= 2;
-            }
-        }
+        remove_chunks((0..all.len() as u32).collect(), &mut |kept: &[u32]| {
+            let ops = Vec::from_iter(kept.iter().map(|index| all[*index as usize].clone()));
+            let fails = |_| self.explore(subject, &ops, seed, &mut rng, &mut Report::default()).err();
+            found = (0..1 + SHRINK_OPS / (ops.len() + 1)).find_map(fails)?;
+            Some(kept.to_vec())
+        });
         found
     }
 }

@@ -6,7 +6,7 @@
 use std::{fs, path::PathBuf};
 
 use insta::assert_snapshot;
-use synod::testing::{Sweep, Test};
+use synod_lab::testing::{Sweep, Test};
 use synod_tests_child::redacted;
 
 use crate::toy::{NONE, STALE, Toy};

@@ -5,8 +5,9 @@
 use std::{path::Path, sync::atomic::AtomicBool};
 
 use insta::assert_snapshot;
-use synod::{
-    Subject, check_replay,
+use synod::check_replay;
+use synod_lab::{
+    Subject,
     sweep::{self, Options, Report, plan::Seeds},
     testing::Sweep,
 };
@@ -27,7 +28,7 @@ fn it_is_a_violation_like_others() {
     let subject = Subject::of::<Toy<UNORDERED>>();
     let options = Options::new(&subject, Seeds { from: 0, to: 2 });
     let swept = sweep::sweep(&subject, &options, &AtomicBool::new(false), &mut ());
-    assert_eq!(swept.tally.violated[0].property, "Determinism");
+    assert_eq!(swept.tally.violated[0].violation.property, "Determinism");
     let report = Report::of(&subject, &options, Path::new("o"), 0).expect("it is violated again");
     crate::assert_says(&report.lines[0], &["synod doctor --determinism --algorithm toy-unordered"]);
     let again = check_replay::<Toy<UNORDERED>>(&report.counterexample().text(&subject))

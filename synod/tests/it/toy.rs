@@ -4,7 +4,8 @@ use std::{collections::HashMap, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use synod::node::Message;
-use synod::{Draws, Fault, Op, Output, Promise, Simulated, protocol::*};
+use synod::{Promise, Simulated, protocol::*};
+use synod_lab::{Draws, Fault, Op, Output};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Ask {

@@ -3,10 +3,11 @@
 //! The subject is the primary-backup register of `synod new`.
 use serde_json::Value as Json;
 use synod::{
-    Draws, Promise, Simulated, Tolerance,
+    Promise, Simulated,
     conform::{Conforms, NodeStep},
     protocol::*,
 };
+use synod_lab::{Draws, Tolerance};
 
 use crate::{Ask, Register, Server};
 

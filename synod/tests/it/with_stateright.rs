@@ -6,9 +6,9 @@ use std::{
     time::Duration,
 };
 
-use synod::explore::{Limits, explore_with_invariants};
 use synod::prelude::{Algorithm, Budget, ModelCheck, NodeId, Opening, Scope};
 use synod::stateright::{Checker, Model};
+use synod_lab::explore::{Limits, explore_with_invariants};
 
 use crate::{
     Ask, Register,

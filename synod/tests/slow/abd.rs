@@ -12,7 +12,8 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use synod::node::Message;
-use synod::{Draws, Op, Output, Promise, Simulated, protocol::*};
+use synod::{Promise, Simulated, protocol::*};
+use synod_lab::{Draws, Op, Output};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Ask {

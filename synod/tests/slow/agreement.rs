@@ -5,13 +5,12 @@ use std::{collections::BTreeSet, sync::atomic::AtomicBool, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use synod::node::Message;
-use synod::{
-    Counterexample, Disagreement, Draws, Simulated, Subject, Tolerance, check_replay,
+use synod::{Simulated, check_replay, protocol::*, simulator::CONVERGENCE};
+use synod_lab::{
+    Counterexample, Disagreement, Draws, Subject, Tolerance,
     counterexample::search::{Found, investigate},
     differing,
     draw::draw,
-    protocol::*,
-    simulator::CONVERGENCE,
     sweep::{self, Options, plan::Seeds},
 };
 
@@ -171,7 +170,7 @@ pub(crate) fn first_failure(subject: &Subject, seeds: u64) -> Found {
     let swept = sweep::sweep(subject, &options, &AtomicBool::new(false), &mut ());
     let seed = swept.tally.violated.first().expect("some seed fails").seed;
     let config = draw(subject, seed, &options.faults, &options.overrides);
-    investigate(subject, &config, &(subject.drawn_node)(&config)).expect("it fails again")
+    investigate(subject, &config, &(subject.random_node_settings)(&config)).expect("it fails again")
 }
 
 fn finds_a_lost_message<A: Simulated<Node = Replica>>() {

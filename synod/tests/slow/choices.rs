@@ -8,10 +8,13 @@ use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod::node::Message;
 use synod::{
-    Draws, Invariants, Simulated, Subject,
-    meter::{Meter, Readings},
+    Simulated,
     protocol::{by_hand::Cluster, contract::Checker, *},
     simulator::{Config, Fault},
+};
+use synod_lab::{
+    Draws, Invariants, Subject,
+    meter::{Meter, Readings},
     testing::{SearchLimits, Sweep, explored},
 };
 
@@ -160,10 +163,11 @@ fn a_sweep_finds_the_sequence_and_its_shrunk_run_replays() {
 fn untimed_runs_choose_by_their_seeds_and_pin_what_they_chose() {
     let subject = Subject::of::<Dice<SHOWS>>();
     let configs = (0..40).map(|seed| Config { nodes: 3, ..Config::new(seed) });
-    let failing: Vec<_> = configs.filter(|config| (subject.moves)(config).is_some()).collect();
+    let failing: Vec<_> =
+        configs.filter(|config| (subject.untimed_runs)(config, &mut |_| true).is_some()).collect();
     assert!((1..40).contains(&failing.len()), "{} of 40 seeds fail", failing.len());
     for config in failing {
-        let found = (subject.shrink_moves)(&config).expect("the list replays").counterexample;
+        let found = (subject.shrink_untimed_runs)(&config).expect("the list replays").counterexample;
         let replayed = (subject.replay)(&found, Default::default()).expect("it is a list of actions");
         assert_eq!((replayed.violation.as_ref(), replayed.skipped), (Some(&found.violation), None));
         // A request and a message are left with their choices, and perhaps a restart that delays the request.
@@ -189,7 +193,7 @@ fn the_model_checker_tries_every_choice_and_refuses_endless_ones() {
 /// Returns the choices of a run, which the contract checker has repeated.
 fn choices_of(config: &Config) -> Vec<(Place, Choice)> {
     let observers = RefCell::new((ChoiceLog::default(), Checker::new(RIGHT)));
-    let outcome = synod::simulation::<Dice<RIGHT>>(config, RIGHT, &observers).expect("it is valid").run();
+    let outcome = synod_lab::simulation::<Dice<RIGHT>>(config, RIGHT, &observers).expect("it is valid").run();
     assert_eq!(outcome.violation, None);
     observers.into_inner().0.0
 }

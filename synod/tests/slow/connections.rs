@@ -5,7 +5,6 @@ use std::{
 };
 
 use synod::{
-    explore::{Engine, Limits, explore_with_invariants},
     prelude::*,
     protocol::Place,
     simulator::{
@@ -13,6 +12,7 @@ use synod::{
         untimed::{Action, Address, UntimedCluster},
     },
 };
+use synod_lab::explore::{Engine, Limits, explore_with_invariants};
 use synod_model_check::{self as model_check, Cluster, Content};
 
 #[data(Message)]

@@ -4,8 +4,9 @@
 //! `Fenced` has counters behind a leased lock with fencing tokens, and `Toy` is a register. Their parameter
 //! selects a planted bug, or none (`FENCED`, `NONE`): `ASSERTS` panics on a `Copied` message, and `MUTE`
 //! never answers.
-use synod::{
-    Counterexample, Simulated, Subject,
+use synod::Simulated;
+use synod_lab::{
+    Counterexample, Subject,
     counterexample::{MAX_ROWS, Schedule, no_violation, replay::Until},
     draw::{Overrides, draw},
     testing::Sweep,
@@ -53,9 +54,9 @@ fn the_step_in_which_an_assertion_fails_is_drawn() {
 fn who_is_cut_off_and_what_is_owed_is_drawn() {
     let found = read::<Fenced<NO_LEASE>>(include_str!("fenced/no_lease.replay.jsonl"));
     let text = render::<Fenced<NO_LEASE>>(&found);
-    let [n1, n2, n3] = [1, 2, 3].map(synod::NodeId);
+    let [n1, n2, n3] = [1, 2, 3].map(synod_lab::NodeId);
     // n1 and n2 are healed, n3 is cut off, and no Byzantine node is active.
-    let phase = synod::fault::Phase::liveness(vec![n1, n2], vec![n3], false);
+    let phase = synod_lab::fault::Phase::liveness(vec![n1, n2], vec![n3], false);
     crate::assert_says(
         &text,
         &["Granted(token=1)", &phase.to_string(), "n1 has given the lock to n3", "c1 still waits: "],
@@ -84,7 +85,7 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
         let found = Counterexample {
             seed: Some(seed),
             nodes: config.nodes,
-            node: (subject.drawn_node)(&config),
+            node: (subject.random_node_settings)(&config),
             violation: no_violation("as it is"),
             course: Schedule::Timed(Box::new(config)),
         };

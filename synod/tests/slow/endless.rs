@@ -6,8 +6,9 @@
 use std::time::Duration;
 
 use insta::assert_snapshot;
-use synod::{
-    Fault, Simulated, Subject,
+use synod::Simulated;
+use synod_lab::{
+    Fault, Subject,
     draw::{Overrides, draw},
     testing::Sweep,
 };
@@ -21,7 +22,7 @@ fn violation<A: Simulated>() -> String {
     let subject = Subject::of::<A>();
     let run = |seed| {
         let config = draw(&subject, seed, &[] as &[Fault], &Overrides::default());
-        (subject.seed)(&config, None).expect("it can be run").0.violation
+        (subject.timed_run)(&config, None).expect("it can be run").ended.violation
     };
     (0..5).find_map(run).expect("it does not end by itself").to_string()
 }

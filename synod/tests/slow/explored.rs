@@ -1,8 +1,8 @@
 //! Tests exhaustive model checks, and the report of an incomplete one.
 use insta::assert_snapshot;
-use synod::{
-    Algorithm, Draws, Invariants, Promise, Simulated,
-    protocol::*,
+use synod::{Algorithm, Promise, Simulated, protocol::*};
+use synod_lab::{
+    Draws, Invariants,
     testing::{SearchLimits, explored},
 };
 

@@ -7,7 +7,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use synod::node::Message;
-use synod::{DataType, Draws, Op, Operation, Output, Promise, Simulated, protocol::*, simulator::ClientCall};
+use synod::{Promise, Simulated, protocol::*, simulator::ClientCall};
+use synod_lab::{DataType, Draws, Op, Operation, Output};
 
 const LOCK: NodeId = NodeId(1);
 const STORE: NodeId = NodeId(2);

@@ -1,11 +1,8 @@
 //! The budgets that the user has not written: that of the default scope, that of the walks which look
 //! further, and the one that a report recommends.
 use insta::assert_snapshot;
-use synod::{
-    Entry,
-    explore::{Engine, ExtraOptions, Limits, Options},
-    prelude::*,
-};
+use synod::{Entry, prelude::*};
+use synod_lab::explore::{Engine, Limits, Options};
 use synod_model_check::WalkPlan;
 
 use crate::assert_says;
@@ -131,12 +128,9 @@ fn walks_look_further_only_within_the_fault_model() {
 fn default_check<A: Simulated>(budget: Option<&str>) -> (String, bool) {
     let limits = Limits { states: Some(1_000), ..Limits::default() };
     let budget = budget.map(str::to_owned);
-    let options =
-        Options { scope: None, nodes: None, budget, engine: Engine::Bfs, threads: 1, limits, show: None };
-    let mut extra = ExtraOptions::default();
-    extra.walks = Some(WalkPlan { steps: 100_000, min_states: 0, outlasts_search: false });
-
-    let report = Entry::of::<A>("").model_check_with(&options, extra, &|_| true);
+    let walks = Some(WalkPlan { steps: 100_000, min_states: 0, outlasts_search: false });
+    let options = Options { budget, limits, walks, ..Options::default() };
+    let report = Entry::of::<A>("").check.map(|check| (check.explore)(&options, &|_| true));
     let report = report.expect("it has a model checker").expect("it can be checked");
     assert_eq!(report.found.is_some(), report.further.is_some_and(|walks| walks.has_violation));
     let limits = report.budget.iter().filter(|(_, limit)| *limit > 0).map(|(name, _)| *name);

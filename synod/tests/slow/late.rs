@@ -1,7 +1,8 @@
 //! A roll call that numbers its rounds. Sweeps show whether the number can repeat, so that an old reply
 //! counts for a new round.
 use serde::{Deserialize, Serialize};
-use synod::{Draws, Fault, Simulated, protocol::*};
+use synod::{Simulated, protocol::*};
+use synod_lab::{Draws, Fault};
 use synod_lab::{Subject, counterexample::Counterexample, counterexample::replay::Until, draw::draw};
 
 /// The three variants differ in what a round's number stays unique across: nothing, restarts, or also lost
@@ -122,7 +123,7 @@ fn counterexample(survives: u8) -> Option<Counterexample> {
     SURVIVES.set(survives);
     let subject = Subject::of::<RollCall>();
     let config = |seed| draw(&subject, seed, subject.faults, &Default::default());
-    let found = (0..100).find_map(|seed| (subject.shrink_moves)(&config(seed)))?.counterexample;
+    let found = (0..100).find_map(|seed| (subject.shrink_untimed_runs)(&config(seed)))?.counterexample;
     let replayed = (subject.replay)(&found, Until::default()).expect("it can be played");
     assert_eq!((replayed.skipped, replayed.violation.as_ref()), (None, Some(&found.violation)));
     assert!(found.violation.message().contains("an old reply was counted"), "{}", found.violation);
@@ -155,7 +156,8 @@ fn a_number_that_names_the_disk_never_repeats() {
 #[test]
 fn a_smaller_cluster_keeps_the_settings_for_lost_disks() {
     SURVIVES.set(LOST_DISKS);
-    let resized = |survives| (Subject::of::<RollCall>().resized)(&serde_json::json!([5, survives]), 5, 3);
+    let resized =
+        |survives| (Subject::of::<RollCall>().resized_node_settings)(&serde_json::json!([5, survives]), 5, 3);
     assert_eq!(
         [resized(LOST_DISKS), resized(RESTARTS)],
         [LOST_DISKS, RESTARTS].map(|it| serde_json::json!([3, it]))

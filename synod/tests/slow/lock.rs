@@ -4,10 +4,9 @@ use std::{borrow::Cow, collections::BTreeMap, time::Duration};
 
 use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
-use synod::{
-    DataType, Draws, Op, Operation, Output, Promise, Simulated, Subject, Tolerance, diagram::Diagram,
-    protocol::*, simulator::ClientCall,
-};
+use synod::properties::fault::{FaultEvent, InjectedFault};
+use synod::{Promise, Simulated, protocol::*, simulator::ClientCall};
+use synod_lab::{DataType, Draws, Op, Operation, Output, Subject, Tolerance, diagram::Diagram};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Ask {
@@ -216,7 +215,7 @@ fn who_asks_again_in_vain_is_counted_and_not_drawn() {
 #[test]
 fn faults_have_a_row_of_their_own() {
     let mut diagram = Diagram::<Locks<false, false>>::new(2);
-    let what = StepKind::Fault { what: "the clock of n2 jumps".into() };
+    let what = StepKind::fault(FaultEvent::Began(InjectedFault::new(Fault::ClockJump, &[NodeId(2)])));
     let step = Step { number: 0, at: Time::ZERO, place: Place::Network, what };
     diagram.observe(&step, Nodes::new(&[])).expect("a diagram judges nothing");
     let event = step.fault_event(Nodes::new(&[])).expect("it is a fault");
@@ -230,6 +229,8 @@ fn clients_that_ask_in_order_refuse_an_open_loop() {
     let mut config = synod::simulator::Config::new(1);
     config.set_knob("client.rate", "10").expect("it is a rate");
     let subject = Subject::of::<Locks<false, false>>();
-    let error = (subject.run)(&config, &(subject.node)(&config)).expect_err("it is refused").to_string();
+    let error = (subject.simulate)(&config, &(subject.default_node_settings)(&config))
+        .expect_err("it is refused")
+        .to_string();
     assert_snapshot!(error, @"the settings of the nodes are invalid: its clients ask in order (ASKS_IN_ORDER), and an open loop may drop a client after any call; leave client.rate out");
 }

@@ -11,7 +11,8 @@ use std::{
 };
 
 use insta::assert_snapshot;
-use synod::{check_replay, testing::Sweep};
+use synod::check_replay;
+use synod_lab::testing::Sweep;
 use tracing::{Event, Level, Subscriber, field::Field};
 use tracing_subscriber::{
     Layer,

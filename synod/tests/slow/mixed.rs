@@ -4,7 +4,8 @@
 //! With the bug, a holder takes the length of its lease from its own settings. That is safe as long as all
 //! nodes have the same ones.
 use insta::assert_snapshot;
-use synod::{Subject, harness::Deployment, prelude::*, simulator::Config};
+use synod::{harness::Deployment, prelude::*, simulator::Config};
+use synod_lab::Subject;
 use synod_lab::{
     draw::{draw, try_draw},
     sweep::{Options, Report, plan::Seeds},
@@ -244,9 +245,13 @@ fn new_values_are_valid_and_only_drawn_ones_must_make_progress() {
     let options = options(&[("mixed.share", "100%")]);
     let describe = |seed| {
         let timed = draw(&subject, seed, subject.faults, &options.overrides);
-        assert!(!timed.is_mixed());
+        assert!(!timed.mixed.is_on());
         let mixed = options.mixed_config(&subject, &timed).expect("each seed has one");
-        format!("{:?}, liveness: {}\n", Vec::from_iter(mixed.new_values()), mixed.liveness.operations > 0)
+        format!(
+            "{:?}, liveness: {}\n",
+            Vec::from_iter(&mixed.mixed.new_values),
+            mixed.liveness.operations > 0
+        )
     };
     assert_snapshot!(String::from_iter((0..40).map(describe).collect::<BTreeSet<_>>()), @r#"
     [("batch", "16"), ("lease", "600ms")], liveness: false
@@ -270,7 +275,7 @@ fn a_sweep_fails_on_request_if_a_free_setting_never_differs() {
 fn numbers_differ_although_a_duration_cannot_be_scaled() {
     let options = options(&[("mixed.share", "100%"), ("node.clock_error", "400ms")]);
     let mixed = |seed| options.mixed_config(&BUGGY, &draw(&BUGGY, seed, BUGGY.faults, &options.overrides));
-    let changes = (0..40).filter_map(mixed).map(|it| format!("{:?}", Vec::from_iter(it.new_values())));
+    let changes = (0..40).filter_map(mixed).map(|it| format!("{:?}", Vec::from_iter(&it.mixed.new_values)));
     let changes: BTreeSet<_> = changes.collect();
     assert!(changes.contains(r#"[("batch", "16")]"#), "{changes:?}");
     assert!(changes.iter().all(|it| !it.contains("lease")), "{changes:?}");

@@ -3,10 +3,8 @@
 //! `Register` is the primary-backup register of `synod new`: n1 sends each put as a `Copy`, and repeats it
 //! when `Resend` fires.
 use insta::assert_snapshot;
-use synod::{
-    explore::{self, Engine, Explored, Options},
-    prelude::*,
-};
+use synod::prelude::*;
+use synod_lab::explore::{self, Engine, Explored, Options};
 
 use crate::{Ask, Register, Resend, Server, test};
 
@@ -112,8 +110,7 @@ fn an_impossible_opening_is_refused() {
 fn named_scopes_check_the_invariants() {
     let explored = |engine| {
         let limits = Default::default();
-        let options =
-            Options { scope: None, nodes: None, budget: None, engine, threads: 1, limits, show: None };
+        let options = Options { engine, limits, ..Options::default() };
         explore::explore::<Three>(&options, &|_| true).expect("the scope can be checked")
     };
     for engine in [Engine::Bfs, Engine::Dfs { symmetry: false }] {

@@ -59,7 +59,7 @@ fn the_right_algorithm_passes_with_and_without_a_disk() {
 #[cfg(feature = "spec")]
 mod validation {
     use serde_json::{Value, json};
-    use synod::conform::{Conforms, NodeStep, drawn::actions_of_seed};
+    use synod_lab::conform::{Conforms, NodeStep, drawn::actions_of_seed};
 
     use crate::planted::{
         variant::with_bug,

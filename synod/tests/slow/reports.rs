@@ -2,7 +2,8 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use synod::{Draws, Fault, Simulated, protocol::*, testing::Sweep};
+use synod::{Simulated, protocol::*};
+use synod_lab::{Draws, Fault, testing::Sweep};
 
 use crate::assert_says;
 

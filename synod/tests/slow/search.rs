@@ -4,9 +4,11 @@ use std::{ops::Range, sync::atomic::AtomicBool};
 
 use insta::assert_snapshot;
 use synod::{
-    Subject,
     prelude::*,
     simulator::untimed::{UntimedCluster, WalkOptions, with_race},
+};
+use synod_lab::{
+    Subject,
     sweep::{Options, plan::Seeds, tally::Tally},
 };
 
@@ -101,7 +103,7 @@ fn tally<A: Simulated>(seeds: Range<u64>, jobs: usize, settings: &[(&str, &str)]
     options.jobs = Some(jobs);
     options.overrides.set =
         settings.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
-    with_bug("none", || synod::sweep::sweep(&subject, &options, &AtomicBool::new(false), &mut ()).tally)
+    with_bug("none", || synod_lab::sweep::sweep(&subject, &options, &AtomicBool::new(false), &mut ()).tally)
 }
 
 #[test]
@@ -219,9 +221,10 @@ impl<const COUNT: usize> Simulated for Declares<COUNT> {
 
 /// Returns which of its two assertions the untimed runs of `Fragile` violate.
 fn untimed_faults<const COUNT: usize>() -> Vec<&'static str> {
-    let untimed_runs = const { Subject::of::<Declares<COUNT>>().moves };
-    let violations: Vec<_> =
-        (0..30).filter_map(|seed| untimed_runs(&synod::simulator::Config::new(seed))).collect();
+    let untimed_runs = const { Subject::of::<Declares<COUNT>>().untimed_runs };
+    let violations: Vec<_> = (0..30)
+        .filter_map(|seed| untimed_runs(&synod::simulator::Config::new(seed), &mut |_| true))
+        .collect();
     let is_seen = |fault: &&str| violations.iter().any(|it| it.message().contains(fault));
     ["a duplicate", "a restart"].into_iter().filter(is_seen).collect()
 }

@@ -6,10 +6,8 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use synod::{
-    ClientCall, Draws, Promise, ReuseResponse, Simulated, Tolerance, promise::Judged, protocol::*,
-    testing::Sweep,
-};
+use synod::{Promise, Simulated, protocol::*};
+use synod_lab::{ClientCall, Draws, ReuseResponse, Tolerance, promise::Judged, testing::Sweep};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Ask {

@@ -1,10 +1,6 @@
 //! A history on which the promise's checker gives up is no pass, in any engine.
-use synod::{
-    Entry,
-    explore::{Engine, Limits, Options},
-    prelude::*,
-    properties::Judged,
-};
+use synod::{Entry, prelude::*, properties::Judged};
+use synod_lab::explore::{Engine, Limits, Options};
 
 use crate::{Ask, Register, Server};
 
@@ -66,8 +62,7 @@ fn the_walks_that_look_further_need_a_verdict_too() {
 fn a_report_does_not_count_as_exhaustive() {
     let budget = Some("crashes=0,timers=0,requests=2".to_owned());
     let limits = Limits::default();
-    let options =
-        Options { scope: None, nodes: None, budget, engine: Engine::Bfs, threads: 1, limits, show: None };
+    let options = Options { budget, limits, ..Options::default() };
     let check = Entry::of::<Unsure>("").check.expect("every algorithm has a scope");
 
     let explored = (check.explore)(&options, &|_| true).expect("it can be checked");

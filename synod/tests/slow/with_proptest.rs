@@ -2,7 +2,8 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
-use synod::{Algorithm, ClientId, Draws, Promise, Simulated, simulator::Site, testing::Sweep};
+use synod::{Algorithm, Promise, Simulated, simulator::Site};
+use synod_lab::{ClientId, Draws, testing::Sweep};
 
 use crate::toy::{Ask, Defect, STALE, Server, Toy};
 
@@ -26,7 +27,7 @@ impl Algorithm for Register {
 }
 
 impl Simulated for Register {
-    const FAULTS: &'static [synod::Fault] = &[];
+    const FAULTS: &'static [synod_lab::Fault] = &[];
 
     fn request(_: ClientId, _: u64, draws: &mut Draws) -> Ask {
         synod::sample(&requests(), draws)

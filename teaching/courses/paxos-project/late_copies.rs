@@ -91,7 +91,7 @@ impl LateCopies {
                         readable(&sent.packet),
                         violation.message()
                     );
-                    return Err(Violation { story: message, ..violation });
+                    return Err(violation.with_message(message));
                 }
             }
         }

@@ -284,7 +284,7 @@ pub fn there_is_a_leader_in_time(trial: &Trial) -> Verdict {
     let falls = scenario::<Raft>(LEADER_FALLS).map_err(|error| error.to_string())?;
     trial.seeds(30).try_for_each(|seed| {
         let nodes = [3, 5, 7][(seed % 3) as usize];
-        let liveness = LivenessGoal { operations: 0, within: LIMIT };
+        let liveness = LivenessGoal::new(0, LIMIT);
         let mut run = Config { nodes, clients: 1, safety: 2 * LIMIT, liveness, ..Config::new(seed) };
         run.client.think = 3 * LIMIT..4 * LIMIT;
         timed::<Raft, _>(run.with_scenario(falls.clone()), settings(nodes), Leaders::default(), |seen, _| {

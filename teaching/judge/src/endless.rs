@@ -75,19 +75,19 @@ impl<'a> Run<'a> {
 
     fn violation(self, subject: &Subject) -> Option<Violation> {
         match self {
-            Run::Timed(config, node) => (subject.run)(config, node).ok()?.violation,
-            Run::Untimed(config) => (subject.moves)(config),
+            Run::Timed(config, node) => (subject.simulate)(config, node).ok()?.violation,
+            Run::Untimed(config) => (subject.untimed_runs)(config, &mut |_| true),
             Run::Actions(found) => (subject.replay)(found, Until::default()).ok()?.violation,
         }
     }
 
     fn shrink(self, subject: &Subject) -> Option<Found> {
         match self {
-            Run::Timed(config, node) => match (subject.shrink_run)(config, node) {
+            Run::Timed(config, node) => match (subject.shrink_timed_run)(config, node) {
                 Shrunk::Found(found) => Some(*found),
                 _ => None,
             },
-            Run::Untimed(config) => (subject.shrink_moves)(config),
+            Run::Untimed(config) => (subject.shrink_untimed_runs)(config),
             Run::Actions(found) => (subject.shrink_actions)(found),
         }
     }

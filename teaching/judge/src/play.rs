@@ -58,7 +58,7 @@ pub(crate) fn play(parts: &[Part], words: &[&str]) -> Result<(), String> {
             let of_others = || parts.iter().find_map(|part| (check_with_timeout(part), last_subject()).1);
             let subject = last_subject().or_else(of_others);
             let subject = subject.ok_or("this lab tests plain functions, so it has no cluster to debug")?;
-            let nodes = options.nodes.unwrap_or(subject.least_nodes.max(3));
+            let nodes = options.nodes.unwrap_or(subject.min_nodes.max(3));
             let mut session = Session::new(subject, nodes, 1, &[])?;
             let why = match failed {
                 Some((name, feedback)) if feedback.run.is_none() => {

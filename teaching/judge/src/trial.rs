@@ -165,7 +165,7 @@ impl Sweep {
         while candidates.len() < MAX_SHRUNK && candidates.iter().all(|feedback| feedback.steps > SHORT) {
             let Some(violated) = self.first_violated(from..to)? else { break };
             // A run that failed for flooding the network is too long to shrink.
-            let may_shrink = self.shrinks && !is_flood(&violated.property);
+            let may_shrink = self.shrinks && !is_flood(&violated.violation.property);
             match may_shrink
                 .then(|| within(&mut budget, || self.shrink_seed(violated.seed)))
                 .flatten()
@@ -189,11 +189,11 @@ impl Sweep {
     /// Shrinks the failure of a seed's timed run, or else that of its untimed runs.
     fn shrink_seed(&self, seed: u64) -> Option<Counterexample> {
         let config = self.config(seed);
-        let timed = search::investigate(self.subject, &config, &(self.subject.drawn_node)(&config));
+        let timed = search::investigate(self.subject, &config, &(self.subject.random_node_settings)(&config));
         Some(
             timed
                 .or_else(|| {
-                    (self.subject.shrink_moves)(&self.options.untimed_config(self.subject, &config)?)
+                    (self.subject.shrink_untimed_runs)(&self.options.untimed_config(self.subject, &config)?)
                 })?
                 .counterexample,
         )
@@ -201,14 +201,10 @@ impl Sweep {
 
     /// Describes the violation, and draws the end of its run if `may_draw` is set and the run is short. Of a
     /// flood of messages, it draws the loop.
-    fn feedback_without_shrinking(
-        &self,
-        Violated { seed, property, story: message }: &Violated,
-        may_draw: bool,
-    ) -> Story {
+    fn feedback_without_shrinking(&self, Violated { seed, violation }: &Violated, may_draw: bool) -> Story {
         let config = self.config(*seed);
-        let node = (self.subject.drawn_node)(&config);
-        if self.shrinks && is_flood(property) {
+        let node = (self.subject.random_node_settings)(&config);
+        if self.shrinks && is_flood(&violation.property) {
             let untimed = self.options.untimed_config(self.subject, &config);
             let mut runs = vec![Run::Timed(&config, &node)];
             runs.extend(untimed.as_ref().map(Run::Untimed));
@@ -216,7 +212,7 @@ impl Sweep {
                 return Story::of(self.subject, found);
             }
         }
-        let ended = may_draw.then(|| (self.subject.run)(&config, &node).ok()).flatten();
+        let ended = may_draw.then(|| (self.subject.simulate)(&config, &node).ok()).flatten();
         match ended.filter(|it| it.counts.steps <= MAX_DRAWN_STEPS).and_then(|it| it.violation) {
             Some(violation) => {
                 let nodes = config.nodes;
@@ -226,10 +222,7 @@ impl Sweep {
                     Counterexample { seed: None, nodes, node, violation, course: schedule },
                 )
             }
-            None => {
-                let text = format!("{}: {message}", Violation::heading_of(property, message));
-                Story { property: Some(property.clone()), ..text.into() }
-            }
+            None => Story { property: Some(violation.property.to_string()), ..violation.to_string().into() },
         }
     }
 
@@ -265,7 +258,7 @@ struct First<'a> {
 
 impl Progress for First<'_> {
     fn done(&mut self, _: u64, violated: Option<&Violated>) {
-        if let Some(violated) = violated.filter(|it| !self.ignored.contains(&it.property.as_str())) {
+        if let Some(violated) = violated.filter(|it| !self.ignored.contains(&&*it.violation.property)) {
             self.found.get_or_insert_with(|| violated.clone());
             self.has_enough.store(true, Ordering::Relaxed);
         }

@@ -5,7 +5,7 @@
 //!
 //! At the end, the builder makes overview traces, such as one for each change of leader, from the facts in
 //! `summary_input`. Skipped steps still add their elections, tasks and faults to those facts.
-use synod_protocol::{Node, Nodes, PacketId, Place, Step, StepKind, fault::FaultEvent};
+use synod_protocol::{Node, PacketId, Place, Step, StepKind};
 
 use super::{SpanBuilder, SpanIndex, nodes::Output, packets::Packet};
 use crate::{
@@ -19,12 +19,6 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Skips the next step of the run. It still ends the spans of known packets and the incarnations of
     /// nodes.
     pub fn leave_out(&mut self, step: &Step<'_, N>) {
-        self.leave_out_with_fault(step, step.fault_event(Nodes::new(&[])).as_deref());
-    }
-
-    /// Skips the next step with its [fault event](Step::fault_event), if it has one.
-    #[doc(hidden)]
-    pub fn leave_out_with_fault(&mut self, step: &Step<'_, N>, fault: Option<&FaultEvent>) {
         self.number = step.number;
         self.now = step.at;
         // The narrator, which names the algorithm's traces, keeps state and so must see skipped steps too.
@@ -41,7 +35,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             }
             _ => Narration::default(),
         };
-        self.record_for_summaries(step, fault, narration);
+        self.record_for_summaries(step, narration);
 
         // A call that already has a trace still gets its answer there. Any answer but a redirect ends that
         // trace.
@@ -59,7 +53,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                 return self.skip_boot_or_crash(step);
             }
             StepKind::GaveUp { caller } => return self.on_gave_up(*caller),
-            StepKind::Fault { what } => return self.summary_input.record_fault(self.now, what),
+            StepKind::Fault { what, .. } => return self.summary_input.record_fault(self.now, what),
             _ => return,
         };
         // If the packet's send has a span, that span lasts until now, and says whether the packet arrived.

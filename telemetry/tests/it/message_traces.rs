@@ -235,7 +235,7 @@ fn faults_are_listed_in_order() {
     let faults: Vec<String> = steps
         .iter()
         .filter_map(|step| match &step.what {
-            StepKind::Fault { what } => Some(format!("{} {what}", step.at.0)),
+            StepKind::Fault { what, .. } => Some(format!("{} {what}", step.at.0)),
             _ => None,
         })
         .collect();

@@ -13,28 +13,24 @@ use sharded::Sharded;
 use spanner::Spanner;
 
 /// The algorithm that `synod run sharded` runs.
-pub const SHARDED: Listing = Listing::of(
+pub const SHARDED: Entry =
     Entry::of::<Sharded>("a key-value store whose shards move between Raft groups (MIT 6.5840, lab 5)")
         .with_trace_validation::<Sharded>()
-        .with_model_checking::<Sharded>(),
-);
+        .with_model_checking::<Sharded>();
 
 /// The algorithm that `synod run spanner` runs.
-pub const SPANNER: Listing = Listing {
+pub const SPANNER: Entry = Entry {
     other_names: &["Spanner"],
-    ..Listing::of(
-        Entry::of::<Spanner>("transactions across groups, ordered by TrueTime (Corbett et al. 2012)")
-            .with_trace_validation::<Spanner>()
-            .with_model_checking::<Spanner>(),
-    )
+    ..Entry::of::<Spanner>("transactions across groups, ordered by TrueTime (Corbett et al. 2012)")
+        .with_trace_validation::<Spanner>()
+        .with_model_checking::<Spanner>()
 };
 
 /// The algorithm that `synod run saga` runs.
-pub const SAGA: Listing = Listing::of(
+pub const SAGA: Entry =
     Entry::of::<Saga>("sagas: local transactions with compensations (Garcia-Molina & Salem 1987)")
         .with_trace_validation::<Saga>()
-        .with_model_checking::<Saga>(),
-);
+        .with_model_checking::<Saga>();
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]

@@ -77,8 +77,8 @@ fn the_smallest_scope_of_paxos_commit_holds() {
 #[ignore = "slow"]
 fn a_partition_breaks_three_phase_commit() {
     let violated =
-        checks::run_sweep::<Commit<ThreePhase>>(50, &[synod_simulator::Fault::Partition], &[]).violated;
-    assert!(violated.iter().any(|violated| violated.property == "AC1 Agreement"), "{violated:?}");
+        checks::run_sweep::<Commit<ThreePhase>>(50, &[synod_simulator::Fault::Partition], &[]).tally.violated;
+    assert!(violated.iter().any(|violated| violated.violation.property == "AC1 Agreement"), "{violated:?}");
 }
 
 #[test]

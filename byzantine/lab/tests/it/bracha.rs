@@ -28,8 +28,8 @@ fn the_smallest_scope_of_bracha_holds() {
 /// Four nodes tolerate one liar. This sweeps four seeds with two, which equivocate through twins.
 #[test]
 fn one_twin_too_many_breaks_agreement() {
-    let tally = checks::run_sweep::<Bracha>(4, Bracha::FAULTS, &[("nodes", "4"), ("liars.twins", "2")]);
-    let properties: Vec<_> = tally.violated.iter().map(|violated| &*violated.property).collect();
+    let tally = checks::run_sweep::<Bracha>(4, Bracha::FAULTS, &[("nodes", "4"), ("liars.twins", "2")]).tally;
+    let properties: Vec<_> = tally.violated.iter().map(|violated| &*violated.violation.property).collect();
     assert!(
         !properties.is_empty() && properties.iter().all(|property| *property == "Agreement"),
         "{properties:?}"

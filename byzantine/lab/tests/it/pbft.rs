@@ -29,7 +29,7 @@ fn the_smallest_scope_of_pbft_holds() {
 /// running as two copies (twins).
 #[test]
 fn one_liar_too_many_breaks_pbft() {
-    let tally = checks::run_sweep::<Pbft>(5, Pbft::FAULTS, &[("nodes", "5"), ("liars.twins", "2")]);
+    let tally = checks::run_sweep::<Pbft>(5, Pbft::FAULTS, &[("nodes", "5"), ("liars.twins", "2")]).tally;
     assert!(!tally.violated.is_empty());
 }
 

@@ -1,7 +1,7 @@
 //! The commands of a session determine its run, and can be taken back.
 use insta::assert_snapshot;
 use synod_lab::explore::Options;
-use synod_model_check::{Engine, Limits};
+use synod_model_check::Limits;
 
 use super::*;
 
@@ -85,8 +85,7 @@ fn a_message_that_arrives_instead_shows_the_cause() {
     let entry = entry("3pc");
     let scope = Some("asynchronous".to_owned());
     let limits = Limits::default();
-    let options =
-        Options { scope, nodes: None, budget: None, engine: Engine::Bfs, threads: 1, limits, show: None };
+    let options = Options { scope, limits, ..Options::default() };
     let found =
         (entry.check.expect("it has scopes").explore)(&options, &|_| true).expect("it is known").found;
     let mut session = Session::open(&entry.subject, found.expect("it is unsafe").counterexample);
@@ -120,7 +119,7 @@ fn a_simulated_run_is_continued_in_the_state_that_its_timeline_shows() {
     use synod_simulator::{Config, Fault};
     let subject = &entry("raft").subject;
     let config = Config { nodes: 3, clients: 2, ..Config::new(3) }.with_faults(&[Fault::Loss, Fault::Crash]);
-    let node = (subject.node)(&config);
+    let node = (subject.default_node_settings)(&config);
     let schedule = Schedule::Timed(Box::new(config));
     let run = Counterexample { seed: Some(3), nodes: 3, node, violation: no_violation(""), course: schedule };
     let (played, warning) = until(subject, &run, 1_500).expect("it is near");

@@ -71,7 +71,7 @@ fn every_algorithm_runs_under_the_clock_and_its_export_replays() {
     for entry in ALGORITHMS {
         let name = entry.name();
         let subject = &entry.subject;
-        let mut session = session(name, subject.least_nodes.max(3));
+        let mut session = session(name, subject.min_nodes.max(3));
         let state = order(&mut session, "clients on; until 700000");
         assert_eq!((&state["violation"], &state["beyond"]), (&Json::Null, &json!([])), "{name}");
         let text = exported(&mut session);
@@ -94,7 +94,7 @@ fn every_algorithm_runs_under_the_clock_and_its_export_replays() {
 #[ignore = "slow"]
 fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
     for entry in ALGORITHMS {
-        let mut session = session(entry.name(), entry.subject.least_nodes.max(3));
+        let mut session = session(entry.name(), entry.subject.min_nodes.max(3));
         let examples = order(&mut session, "")["examples"].as_str().expect("there are some").to_owned();
         for example in examples.split(", ") {
             read(&session.order(&format!("ask n2 {example}")));
@@ -213,7 +213,7 @@ fn the_state_names_the_seed_and_each_changed_setting() {
     }
     for entry in ALGORITHMS {
         assert_eq!(
-            names_and_values(entry.name(), entry.subject.least_nodes.max(3), &[]),
+            names_and_values(entry.name(), entry.subject.min_nodes.max(3), &[]),
             [""; 0],
             "{}",
             entry.name()

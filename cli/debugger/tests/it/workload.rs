@@ -34,7 +34,7 @@ fn transactions_of_the_workload_leave_the_single_digits_to_the_user() {
 fn no_algorithm_has_long_numbers_in_its_requests() {
     for entry in ALGORITHMS {
         let name = entry.name();
-        let mut session = session(name, entry.subject.least_nodes.max(3));
+        let mut session = session(name, entry.subject.min_nodes.max(3));
         let state = order(&mut session, "clients on; until 2000000");
         assert_eq!(state["ended"], Json::Null, "{name}");
         let requests = requests(&mut session);

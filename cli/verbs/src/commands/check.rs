@@ -10,7 +10,7 @@ use anstream::{eprintln, print, println};
 use indicatif::ProgressBar;
 use synod_lab_core::{
     Check, Entry,
-    explore::{CheckReport, ExtraOptions, Listed, Options, Recovery},
+    explore::{CheckReport, Listed, Options, Recovery},
     memory::MemoryLimit,
     styles::count,
 };
@@ -62,8 +62,14 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
         )));
     }
 
-    let extra = extra_options(&args);
-    let walks = matches!(engine, Engine::Simulation { .. }) && args.max_states.is_none();
+    let recovery = if args.non_blocking {
+        Some(Recovery::NonBlocking)
+    } else {
+        args.can_recover.then_some(Recovery::Healed)
+    };
+    // Only the exhaustive search records the path that `--show` needs.
+    let has_walks = args.engine.is_none() && args.show.is_none();
+    let is_endless = matches!(engine, Engine::Simulation { .. }) && args.max_states.is_none();
     // The settings of Byzantine nodes (`liars.*`) are passed as further parts of the budget.
     let seed = args.liars.mutations.map(|_| ("liars.seed".to_owned(), args.seed.to_string()));
     let liars = args.liars.knobs().chain(seed).map(|(name, value)| format!("{name}={value}"));
@@ -77,9 +83,16 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
             states: args.max_states,
             depth: args.max_depth,
             // Random walks never end by themselves.
-            time: args.timeout.or(walks.then_some(Duration::from_secs(10))),
+            time: args.timeout.or(is_endless.then_some(Duration::from_secs(10))),
         },
         show: args.show,
+        walks: has_walks.then_some(WalkPlan {
+            steps: 10_000_000,
+            min_states: 300_000,
+            outlasts_search: false,
+        }),
+        looks_further: args.look_further,
+        recovery,
     };
     warn_of_unused_requests(&(check.scopes)(), &options);
 
@@ -89,7 +102,7 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
 
     let out = args.out.unwrap_or_else(|| format!("synod-out/check-{name}").into());
     args.film.check()?;
-    let report = explore(entry, &check, &options, extra, &MemoryLimit::new(args.memory), &out)?;
+    let report = explore(entry, &check, &options, &MemoryLimit::new(args.memory), &out)?;
     let found = report.exploration.found.as_ref().map(|found| &found.counterexample);
     args.film.write(&entry.subject, found.or(report.exploration.shown.as_ref()))?;
 
@@ -100,22 +113,6 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
     }
     eprintln!("{}", report.pace());
     Ok(report.exit())
-}
-
-fn extra_options(args: &CheckArgs) -> ExtraOptions {
-    let mut extra = ExtraOptions::default();
-    // Only the exhaustive search records the path that `--show` needs.
-    if args.engine.is_none() && args.show.is_none() {
-        extra.walks = Some(WalkPlan { steps: 10_000_000, min_states: 300_000, outlasts_search: false });
-    }
-    extra.looks_further = args.look_further;
-
-    if args.non_blocking {
-        extra.recovery = Some(Recovery::NonBlocking);
-    } else if args.can_recover {
-        extra.recovery = Some(Recovery::Healed);
-    }
-    extra
 }
 
 /// Warns if the budget allows more calls than the scope's clients have, because the excess has no effect.
@@ -152,7 +149,6 @@ fn explore(
     entry: &Entry,
     check: &Check,
     options: &Options,
-    extra: ExtraOptions,
     memory: &MemoryLimit,
     out: &Path,
 ) -> Result<Report, Failure> {
@@ -165,8 +161,7 @@ fn explore(
         bar.set_message(format!("{} states, depth {}", grouped(counts.unique), counts.depth));
         !interrupted.load(Ordering::Relaxed) && memory.has_room()
     };
-    let exploration =
-        entry.model_check_with(options, extra, &should_continue).expect("the entry has a `check`");
+    let exploration = (check.explore)(options, &should_continue);
     bar.finish_and_clear();
     let exploration = exploration.map_err(Failure::usage)?;
 

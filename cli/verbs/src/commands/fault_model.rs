@@ -33,7 +33,7 @@ pub(super) fn happened(fault: Fault, counts: &Counts) -> bool {
         Fault::Duplication => counts.duplicated,
         Fault::Partition => counts.partitions,
         Fault::OneWay => counts.one_way_cuts,
-        Fault::Crash => counts.crashes,
+        Fault::Crash | Fault::PowerFailure => counts.crashes,
         Fault::Disk => counts.slow_disks,
         Fault::Torn => counts.torn_records,
         Fault::FailedSync => counts.failed_syncs,
@@ -50,6 +50,8 @@ pub(super) fn happened(fault: Fault, counts: &Counts) -> bool {
         Fault::Filter => counts.filters,
         Fault::Flapping => counts.flappings,
         Fault::Wipe => counts.wipes,
+        // Only untimed runs have the other classes, and those count nothing.
+        _ => 0,
     };
     times > 0
 }
@@ -76,14 +78,15 @@ fn effect(fault: Fault) -> (&'static str, &'static str) {
         Fault::Delay | Fault::Bandwidth | Fault::Clog => ("message", "late"),
         Fault::Duplication => ("message", "repeated"),
         Fault::Partition | Fault::OneWay | Fault::Flapping | Fault::Disconnect => ("link", "cut"),
-        Fault::Crash | Fault::CrashLoop => ("node", "down"),
+        Fault::Crash | Fault::CrashLoop | Fault::PowerFailure => ("node", "down"),
         Fault::Pause | Fault::SlowNode => ("node", "slow"),
         Fault::Disk => ("disk", "slow"),
         Fault::FullDisk => ("disk", "full"),
         Fault::FailedSync | Fault::BitRot | Fault::LatentError | Fault::Misdirection => ("disk", "damaged"),
-        Fault::Wipe => ("disk", "replaced"),
+        Fault::Wipe | Fault::OldDisk => ("disk", "replaced"),
         Fault::Torn => ("record", "torn"),
         Fault::Clock | Fault::ClockJump | Fault::ClockStrobe => ("clock", "wrong"),
+        _ => ("node", "faulty"),
     }
 }
 

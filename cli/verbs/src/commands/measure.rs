@@ -178,7 +178,7 @@ fn run_args_for_value(args: &MeasureArgs, value: &str) -> RunArgs {
         && run.faults.is_none()
         && run.scenario.is_none()
     {
-        run.faults = Some(Faults { classes: args.algorithm.subject.faults.to_vec(), ..Faults::default() });
+        run.faults = Some(Faults(args.algorithm.subject.faults.to_vec()));
     }
     run
 }

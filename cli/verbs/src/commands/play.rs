@@ -177,15 +177,16 @@ fn subject_and_beginning(
             ));
         }
         let subject = &entry.subject;
-        let nodes = args.nodes.unwrap_or(subject.least_nodes.max(3));
-        if nodes < subject.least_nodes {
+        let nodes = args.nodes.unwrap_or(subject.min_nodes.max(3));
+        if nodes < subject.min_nodes {
             return Err(usage(format!(
                 "--nodes {nodes}: {} needs at least {}",
-                subject.name, subject.least_nodes
+                subject.name, subject.min_nodes
             )));
         }
-        let node = (subject.node)(&Config { nodes, ..Config::new(0) });
-        (subject.validate)(&node, nodes).map_err(|why| usage(format!("--nodes {nodes}: {why}")))?;
+        let node = (subject.default_node_settings)(&Config { nodes, ..Config::new(0) });
+        (subject.validate_node_settings)(&node, nodes)
+            .map_err(|why| usage(format!("--nodes {nodes}: {why}")))?;
         let no_actions = Schedule::Actions(Vec::new());
         let run = Counterexample::without_violation(Counterexample::BY_HAND, nodes, node, no_actions);
         return Ok((subject, run, None));

@@ -13,8 +13,7 @@ use synod_lab_core::{
     state,
     styles::BAD,
 };
-use synod_protocol::{NodeId, Violation};
-use synod_simulator::untimed::is_same;
+use synod_protocol::NodeId;
 
 use super::{algorithm_in, open, origin};
 use crate::{
@@ -107,7 +106,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
 
     if json {
         let is_same =
-            replayed.violation.as_ref().is_some_and(|violation| is_same(violation, &found.violation));
+            replayed.violation.as_ref().is_some_and(|violation| violation.is_same(&found.violation));
         let document = json!({
             "schema": "synod.replayed/1",
             "violation": replayed.violation,
@@ -115,7 +114,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
             "stopped": replayed.stopped,
             "steps": steps,
             "state": replayed.state,
-            "properties": replayed.verdicts(),
+            "properties": &replayed.verdicts,
             "differs_at_step": differs.map(|differs| differs.step),
         });
         println!("{document:#}");
@@ -131,9 +130,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     };
     let mut headline = found.replayed_headline(subject, None);
     if replayed.violation.is_none() && !replayed.stopped && found.is_violated() {
-        let Violation { property, story: message } = &found.violation;
-        headline[0] =
-            format!("  when this was written: {}: {message}", Violation::heading_of(property, message));
+        headline[0] = format!("  when this was written: {}", found.violation);
     }
     for line in headline.into_iter().chain([String::new()]).chain(rows) {
         println!("{line}");
@@ -144,12 +141,12 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
 
     println!();
     if replayed.violation.is_none() {
-        for (names, reason) in replayed.verdicts().not_checked() {
+        for (names, reason) in replayed.verdicts.not_checked() {
             println!("? not checked: {names}: {reason}");
         }
     }
     match &replayed.violation {
-        Some(Violation { property, story: message }) => println!("{BAD}✗ {property}{BAD:#}: {message}"),
+        Some(violation) => println!("{BAD}✗ {}{BAD:#}: {}", violation.property, violation.message()),
         None if replayed.stopped => println!("  stopped after step {steps}; nothing is violated yet"),
         None if found.is_violated() => println!("  nothing is violated any more"),
         None => println!("  nothing is violated"),

@@ -16,6 +16,7 @@ use synod_lab_core::{
     Entry,
     record::{Limit, RecordOptions},
 };
+use synod_protocol::fault::Timing;
 use synod_simulator::{Config, Counts, Fault};
 use synod_telemetry::{Detail, Spans, jaeger_json, otlp_json, trace_file::Header};
 
@@ -93,7 +94,7 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     if config.reached_step_limit(&run.counts, run.end) {
         let steps = grouped(run.counts.steps);
         let end = run.end;
-        let why = if config.extra().max_steps.is_some() {
+        let why = if config.max_steps.is_some() {
             "which is its max_steps"
         } else {
             "because its steps far outgrow its calls; look for retries or timers that multiply, or raise the limit with --set max_steps=N"
@@ -101,11 +102,7 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
         eprintln!("warning: the run was stopped at {end} of virtual time, after {steps} steps, {why}");
     }
     if run.violation.is_none() && !config.reached_step_limit(&run.counts, run.end) {
-        warn_of_absent_faults(
-            args.faults.as_ref().map_or(&[], |faults| &faults.classes),
-            &config,
-            &run.counts,
-        );
+        warn_of_absent_faults(args.faults.as_ref().map_or(&[], |faults| &faults.0), &config, &run.counts);
         for rule in &run.idle_rules {
             eprintln!(
                 "warning: rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"
@@ -275,7 +272,9 @@ fn warn_of_absent_faults(listed: &[Fault], config: &Config, counts: &Counts) {
         // `warn_of_skipped_disk_faults` covers the disk faults that this cluster cannot tolerate.
         let is_reported =
             config.idle_damage().contains(fault) || **fault == Fault::Wipe && config.wipes_nobody();
-        Fault::STRIKES.contains(fault) && !is_reported && !fault_model::happened(**fault, counts)
+        // Nothing counts the connections that break.
+        let is_counted = fault.timing() != Timing::Continuous && **fault != Fault::Disconnect;
+        is_counted && !is_reported && !fault_model::happened(**fault, counts)
     };
     let absent: Vec<&str> = listed.iter().filter(is_absent).map(|fault| fault.name()).collect();
     if !absent.is_empty() && listed.len() <= 3 {

@@ -124,7 +124,7 @@ fn of_trace(entry: &Entry, file: &Path) -> Result<Option<Found>, Failure> {
     let input: Box<dyn BufRead> = Box::new(open(file)?);
     let reader = Reader::new(input).map_err(usage)?;
     let header = reader.header().clone();
-    (subject.read_node)(&header.node_config).map_err(|why| {
+    (subject.parse_node_settings)(&header.node_config).map_err(|why| {
         let file = file.display();
         Failure::usage(anyhow::anyhow!(
             "{file}: the node configuration in the trace is missing or unknown to this program ({why}); record the run again"

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use synod_lab_core::{
     Entry,
     counterexample::limit::Limit,
+    draw::split_faults,
     draw::{Overrides, try_draw},
     node_knobs, settings,
     sweep::{
@@ -59,12 +60,11 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
         None => None,
     };
     // Without a list of faults, only the scenario and the classes that it names inject faults.
-    let faults = match (&args.faults, &scenario) {
-        (Some(faults), _) => faults.classes.clone(),
-        (None, Some(_)) => Vec::new(),
-        (None, None) => entry.subject.faults.to_vec(),
+    let (faults, fault_settings) = match (&args.faults, &scenario) {
+        (Some(listed), _) => split_faults(&listed.0),
+        (None, Some(_)) => Default::default(),
+        (None, None) => (entry.subject.faults.to_vec(), Vec::new()),
     };
-    let fault_settings = args.faults.unwrap_or_default().sweep_settings();
     let explicit = args.set.into_iter().map(|setting| setting.0);
     let set = node_knobs::with_corrected_names(
         &entry.subject,
@@ -149,8 +149,7 @@ fn execute(
         &mut display
     };
     let began = Instant::now();
-    let (sweep::Swept { tally, refused }, coverage) =
-        sweep::sweep_with_coverage(subject, options, interrupted, progress);
+    let sweep::Swept { tally, coverage, refused } = sweep::sweep(subject, options, interrupted, progress);
     let seeds_per_second = tally.runs as f64 / began.elapsed().as_secs_f64().max(1e-9);
     display.bar.finish_and_clear();
     if let Some((seed, error)) = refused {
@@ -181,8 +180,11 @@ fn execute(
     let mut limit = None;
     sweep::reports(subject, options, &out, &tally.violated, interrupted, &mut |shrinking| match shrinking {
         Shrinking::Begins { seed } => {
-            let message =
-                tally.violated.iter().find(|violated| violated.seed == seed).map_or("", |it| &it.story);
+            let message = tally
+                .violated
+                .iter()
+                .find(|violated| violated.seed == seed)
+                .map_or("", |it| it.violation.message());
             eprintln!("seed {seed}: shrinking its counterexample: {message}");
             // Dropping the guard restores the earlier time limit, so the old one must go before the new one
             // starts.
@@ -242,7 +244,7 @@ fn check(entry: &Entry, options: &Options) -> Result<(), Failure> {
         if let Some((_, scenario)) = &options.overrides.scenario {
             config = config.with_scenario(scenario.clone());
         }
-        config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
+        config.tolerance = (subject.fault_tolerance)(&config.load, config.nodes);
         warn_of_skipped_disk_faults(entry.name(), &config, &|_: Fault| true);
     }
     Ok(())
@@ -256,10 +258,8 @@ struct SweepProgress {
 
 impl Progress for SweepProgress {
     fn done(&mut self, runs: u64, first: Option<&Violated>) {
-        if let Some(Violated { seed, property, story: message }) = first {
-            self.bar.suspend(|| {
-                eprintln!("seed {seed}: {}", synod_protocol::Violation::heading_of(property, message))
-            });
+        if let Some(Violated { seed, violation }) = first {
+            self.bar.suspend(|| eprintln!("seed {seed}: {}", violation.heading()));
         }
         self.bar.set_position(runs);
         self.bar.set_message("");
@@ -455,12 +455,7 @@ fn merge(args: &SweepArgs) -> Result<Exit, Failure> {
         println!("{:#}", document(&tally, &coverage));
     } else {
         for violated in &tally.violated {
-            println!(
-                "✗ seed {}: {}: {}",
-                violated.seed,
-                synod_protocol::Violation::heading_of(&violated.property, &violated.story),
-                violated.story
-            );
+            println!("✗ seed {}: {}", violated.seed, violated.violation);
         }
         summary(&tally, &coverage);
     }

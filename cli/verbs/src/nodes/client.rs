@@ -255,7 +255,8 @@ pub(super) fn call(CallArgs { request, at, trace, config, timeout }: &CallArgs) 
     // A short form such as `x=1` becomes the algorithm's JSON, and so does a command of a user's state
     // machine.
     let asked = || super::recovery::ask_for_algorithm(&config, Duration::ZERO).ok();
-    let algorithm = config.algorithm.clone().or_else(|| algorithms::has_own_listings().then(asked).flatten());
+    let has_own_machine = algorithms::all().iter().any(|entry| entry.has_own_machine);
+    let algorithm = config.algorithm.clone().or_else(|| has_own_machine.then(asked).flatten());
     let parsed = algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
     let json = match parsed {
         Some(Ok(json)) => json,

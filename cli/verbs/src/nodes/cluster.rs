@@ -319,7 +319,7 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
     if args.telemetry.otlp.is_some() {
         let services = match std::env::var("OTEL_SERVICE_NAME") {
             Ok(service) if !service.trim().is_empty() => format!("`{service}` has all traces"),
-            _ if entry.subject.has_leader() => {
+            _ if entry.subject.mixing.has_leader => {
                 format!("`{name}` has the changes of leader, and `clients` the calls")
             }
             _ => "`clients` has the calls".to_owned(),

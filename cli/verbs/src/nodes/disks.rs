@@ -46,7 +46,11 @@ pub(super) fn replaced(text: &str) -> Result<Replaced, String> {
 pub(super) fn settings(entry: &Entry, nodes: u32) -> Vec<(String, Json)> {
     let without_wipes = synod_simulator::Config { nodes, ..synod_simulator::Config::new(0) };
     let with_wipes = without_wipes.clone().with_faults(&[Fault::Wipe]);
-    changes("", &(entry.subject.node)(&without_wipes), &(entry.subject.node)(&with_wipes))
+    changes(
+        "",
+        &(entry.subject.default_node_settings)(&without_wipes),
+        &(entry.subject.default_node_settings)(&with_wipes),
+    )
 }
 
 fn changes(name: &str, before: &Json, after: &Json) -> Vec<(String, Json)> {
@@ -80,7 +84,7 @@ pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId
         (Json::Number(master), _) => *master == id.0.into(),
         (_, Json::Array(masters)) => masters.contains(&id.0.into()),
         _ => {
-            let tolerance = (entry.subject.tolerance)(&Default::default(), nodes);
+            let tolerance = (entry.subject.fault_tolerance)(&Default::default(), nodes);
             tolerance.spared.contains(&id) || tolerance.keep_disks.contains(&id)
         }
     };

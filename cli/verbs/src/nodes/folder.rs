@@ -40,7 +40,7 @@ fn setting(text: &str) -> Result<(String, String), String> {
 
 impl ClusterShape {
     pub(super) fn count(&self, entry: &Entry) -> u32 {
-        self.nodes.unwrap_or((entry.usual)().nodes)
+        self.nodes.unwrap_or((entry.run_defaults)().nodes)
     }
 
     /// Returns a config whose nodes listen on loopback from this port on. Its name is new, so that two

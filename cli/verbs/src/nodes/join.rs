@@ -135,10 +135,10 @@ pub(super) fn settings(
 ) -> Result<Json, String> {
     defaults["members"] = json!(first_members);
     let nodes = first_members.iter().copied().fold(config.last_id(), u32::max);
-    let unchecked = Subject { validate: |_, _| Ok(()), ..entry.subject };
+    let unchecked = Subject { validate_node_settings: |_, _| Ok(()), ..entry.subject };
     let applied = node_knobs::apply(&unchecked, defaults, nodes, set).map_err(|error| error.describe(""))?;
     let settings = with_spares(applied, nodes);
-    (entry.subject.validate)(&settings, nodes).map(|()| settings)
+    (entry.subject.validate_node_settings)(&settings, nodes).map(|()| settings)
 }
 
 /// Makes every node up to this id a spare, unless it is a first member.

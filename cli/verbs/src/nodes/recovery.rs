@@ -78,12 +78,13 @@ pub(super) fn execute(task: &Task, config: &ConfigArg, timeout: Duration) -> Res
 }
 
 pub(super) fn find(algorithm: &str) -> Option<&'static Restorable> {
-    algorithms::own_listing(algorithm).or_else(|| algorithms::listing(algorithm))?.restorable.as_ref()
+    let entries = algorithms::all().iter().chain(algorithms::built_in());
+    entries.filter(|entry| entry.name() == algorithm).find_map(|entry| entry.restorable.as_ref())
 }
 
 fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
     find(algorithm).ok_or_else(|| {
-        let names: Vec<_> = crate::algorithms::listings().iter().filter_map(|it| it.restorable.and(Some(it.entry.name()))).collect();
+        let names: Vec<_> = crate::algorithms::built_in().iter().filter_map(|it| it.restorable.and(Some(it.name()))).collect();
         let names = if names.is_empty() { "no algorithm".to_owned() } else { names.join(", ") };
         Failure::usage(anyhow!(
             "a cluster of {} cannot be backed up or restored by this program. That needs the replicated key-value store, which it has for \
@@ -150,7 +151,7 @@ fn salvage(
         format!("a backup of {} from", humantime::format_rfc3339_seconds(taken))
     });
     println!("{} is {kind} n{node} of the {} cluster {cluster}", path.display(), source.identity.algorithm);
-    let has_keys = algorithms::own_listing(&source.identity.algorithm).is_none();
+    let has_keys = !algorithms::find(&source.identity.algorithm).is_some_and(|entry| entry.has_own_machine);
     let keys = if has_keys { format!("keys: {}; ", grouped(salvaged.keys)) } else { String::new() };
     println!("{keys}up to {}; digest {:016x}", salvaged.position, salvaged.digest);
 

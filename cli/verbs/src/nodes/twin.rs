@@ -33,7 +33,8 @@ impl Twin {
     ) -> Result<Twin, Failure> {
         let subject = &entry.subject;
         let nodes = config.nodes.len() as u32;
-        let candidates = subject.liars.candidates(nodes, &(subject.tolerance)(&Default::default(), nodes));
+        let candidates =
+            subject.byzantine.candidates(nodes, &(subject.fault_tolerance)(&Default::default(), nodes));
         let [id, others @ ..] = &candidates[..] else {
             return Err(Failure::usage(anyhow!("--twins: no node of this cluster may be Byzantine")));
         };

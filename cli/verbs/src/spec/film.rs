@@ -71,8 +71,7 @@ impl<'a> TimelineWriter<'a> {
             Verdict::Violated(violation) if !violation.story.is_empty() => {
                 let (nodes, acts) = acts(&violation.story, actions::as_reported(report), report.repeats_from);
                 let property = violation.to_string();
-                let broken =
-                    Broken { property: property.clone().into(), story: "this behaviour violates it".into() };
+                let broken = Broken::named(property.clone().into(), "this behaviour violates it".into());
                 self.save(
                     &Film::of_behaviour(name, &nodes, &acts).held_to(vec![property]).violated(broken),
                     name,
@@ -126,7 +125,7 @@ fn behaviour(specs: &SpecDir, model: &Model, report: &Report, violation: &Violat
         held.extend(invariants.into_iter().take_while(|name| name != property));
     }
     held.push(property.to_owned());
-    let broken = Broken { property: property.to_owned().into(), story: states };
+    let broken = Broken::named(property.to_owned().into(), states);
     Film::of_behaviour(&model.cfg, &nodes, &acts).held_to(held).violated(broken)
 }
 

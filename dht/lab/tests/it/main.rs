@@ -72,6 +72,6 @@ fn the_ring_becomes_ideal_again_after_crashes_of_the_base() {
 
 #[test]
 fn late_messages_break_the_assumption_of_the_ring() {
-    let violated = checks::run_sweep::<Chord>(10, &[Fault::Delay], &[]).violated;
+    let violated = checks::run_sweep::<Chord>(10, &[Fault::Delay], &[]).tally.violated;
     assert!(format!("{violated:?}").contains(watch::SILENCE), "{violated:?}");
 }

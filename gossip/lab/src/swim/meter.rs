@@ -58,9 +58,9 @@ impl Detection {
 }
 
 impl Observer<SwimNode> for Detection {
-    fn observe(&mut self, step: &Step<'_, SwimNode>, nodes: Nodes<'_, SwimNode>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, SwimNode>, _: Nodes<'_, SwimNode>) -> Result<(), Violation> {
         match (step.place, &step.what) {
-            _ if let Some(event) = step.fault_event(nodes) => self.faulty.extend(event.nodes()),
+            _ if let Some(event) = step.what.fault_event() => self.faulty.extend(event.nodes()),
             (Place::Node(id), StepKind::Crashed { .. }) => {
                 self.faulty.insert(id);
                 self.crash.get_or_insert((id, step.at));

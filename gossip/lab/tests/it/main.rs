@@ -52,7 +52,7 @@ fn the_smallest_scope_of_swim_holds() {
 #[test]
 fn only_a_run_with_a_crash_checks_the_bound_on_detection() {
     let checked = |faults| {
-        let (_, coverage) = checks::run_sweep_with_coverage::<Swim>(5, faults, &[]);
+        let coverage = checks::run_sweep::<Swim>(5, faults, &[]).coverage;
         coverage.iter().any(|it| it.property == "Bounded Detection" && it.holds > 0)
     };
     assert!(checked(&Fault::DEFAULT) && !checked(&[Fault::Loss]));

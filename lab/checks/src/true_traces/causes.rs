@@ -44,7 +44,7 @@ impl Facts {
                     facts.partitioned.extend(links.get(packet).map(|(from, to)| (step.at, *from, *to)));
                 }
                 (StepKind::Crashed { .. }, Place::Node(node)) => facts.crashes.push((step.at, node)),
-                (StepKind::Fault { what }, _) => facts.faults.push((step.at, what.to_string())),
+                (StepKind::Fault { what, .. }, _) => facts.faults.push((step.at, what.to_string())),
                 _ => {}
             }
         }

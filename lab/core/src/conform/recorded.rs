@@ -66,7 +66,7 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
     let nodes = header.members();
     let config = node_config::<A>(header)?;
     let byzantine_nodes = header.liars.clone();
-    let has_mixed_settings = from_json::<Config>(&header.config).is_ok_and(|run| run.is_mixed());
+    let has_mixed_settings = from_json::<Config>(&header.config).is_ok_and(|run| run.mixed.is_on());
     let why_not_modelled = match A::unsupported_reason(&config, nodes) {
         Some(why) => Some(why),
         None if has_mixed_settings => Some("its nodes differ in their settings"),

@@ -31,13 +31,13 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value as Json;
 use synod_protocol::Violation;
 use synod_simulator::{
-    Config, Site,
+    Config, LivenessPromise, Site,
     deviations::{Deviation, Draw},
 };
 use thiserror::Error;
 
 use super::{Counterexample, Schedule};
-use crate::{byzantine, load::require_progress_under_load, subject::Subject};
+use crate::{byzantine, subject::Subject};
 
 /// The version of the format. The reader also accepts the version before it, to which this one only adds.
 pub const SCHEMA: &str = "synod.replay/2";
@@ -251,10 +251,10 @@ impl Header {
         // The file keeps the behaviour of the Byzantine nodes among the node settings.
         let byzantine_plan = byzantine::plan_in(&self.node_config);
         byzantine_plan.and_then(|plan| plan.check(self.nodes)).or_else(invalid)?;
-        subject.validate_node_settings(&self.node_config, self.nodes).or_else(invalid)?;
+        (subject.validate_node_settings)(&self.node_config, self.nodes).or_else(invalid)?;
         let Some(timed) = &self.timed else { return Ok(()) };
         // If nodes change their settings during the run, the new settings must be valid too.
-        subject.table().mixing.new_settings(timed, &self.node_config).map(drop).or_else(invalid)
+        subject.mixing.new_settings(timed, &self.node_config).map(drop).or_else(invalid)
     }
 }
 
@@ -348,11 +348,10 @@ impl Counterexample {
             Some(config) => {
                 // A file cannot store the function with which Byzantine nodes corrupt messages, so the
                 // algorithm supplies it again.
-                config.liars.plan.mutator = subject.table().byzantine.mutator;
+                config.liars.plan.mutator = subject.byzantine.mutator;
                 if !header.declared_liveness {
-                    // In an older file, an overload violates liveness. That setting is stored among those of
-                    // the workload.
-                    require_progress_under_load(&mut config.load);
+                    // In an older file, an overload violates liveness.
+                    config.liveness.promise = Some(LivenessPromise::UnderLoad);
                 }
                 if let Some(deviations) = &mut config.deviations {
                     for (line, index) in body_lines.iter().zip(0..) {
@@ -361,7 +360,7 @@ impl Counterexample {
                 }
                 Schedule::Timed(config.clone())
             }
-            None => Schedule::Actions(subject.parse_actions(&body_lines).map_err(bad_line)?),
+            None => Schedule::Actions((subject.parse_actions)(&body_lines).map_err(bad_line)?),
         };
 
         let Some(end) = end else { return Err(ReplayFileError::CutShort { line: last_line }) };

@@ -7,7 +7,6 @@
 //! A simulator configuration includes the plan. With a list of actions, the plan is stored in the JSON of the
 //! node settings.
 use synod_protocol::liars::Liars;
-use synod_simulator::untimed::is_same;
 
 use super::{Counterexample, Schedule, actions::Line, file::check_nodes_exist, replay::Until, search::Found};
 use crate::{byzantine, subject::Subject};
@@ -64,8 +63,8 @@ pub(crate) fn shrink_byzantine_plan(algorithm: &Subject, mut found: Found) -> Fo
                 check_nodes_exist(config).ok()?;
             }
             let end_of_run = Until::default();
-            let replayed = algorithm.replay_until(&changed, end_of_run).ok()?;
-            let violation = replayed.violation.filter(|violation| is_same(violation, &current.violation))?;
+            let replayed = (algorithm.replay)(&changed, end_of_run).ok()?;
+            let violation = replayed.violation.filter(|violation| violation.is_same(&current.violation))?;
             Some(Counterexample { violation, ..changed })
         });
         let Some(simpler) = simpler else { break };
@@ -75,7 +74,7 @@ pub(crate) fn shrink_byzantine_plan(algorithm: &Subject, mut found: Found) -> Fo
 
     if has_shrunk
         && !found.counterexample.needs_timing()
-        && let Some(shorter) = algorithm.shrink_action_list(&found.counterexample)
+        && let Some(shorter) = (algorithm.shrink_actions)(&found.counterexample)
     {
         found.counterexample = shorter.counterexample;
     }

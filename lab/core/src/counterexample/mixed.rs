@@ -1,24 +1,22 @@
 //! Describes and shrinks the settings of a mixed run, in which each node boots with the old or the new values
 //! of some settings.
 //!
-//! A mixed run imitates a rolling change of the configuration. `Config::mixed_boots` says for each boot of a
+//! A mixed run imitates a rolling change of the configuration. `Mixed::boots` says for each boot of a
 //! node whether it has the new values. The last item also applies to all later boots, and an empty list means
 //! that the node always has the old values.
 use synod_protocol::NodeId;
 use synod_simulator::Config;
+use synod_simulator::Mixed;
 
 use super::{Counterexample, Schedule};
-use crate::{
-    load::compat::clear_mixing,
-    node_fields::{field, format_value},
-};
+use crate::node_fields::{field, format_value};
 
 impl Counterexample {
     /// Returns the simulator's configuration, if the counterexample's schedule is a timed run with mixed
     /// settings.
     fn mixed_config(&self) -> Option<&Config> {
         let Schedule::Timed(config) = self.schedule() else { return None };
-        config.is_mixed().then_some(config)
+        config.mixed.is_on().then_some(config)
     }
 
     /// Returns the lines of a report that say which settings change, and when each node gets the new values.
@@ -26,7 +24,7 @@ impl Counterexample {
         let Some(config) = self.mixed_config() else { return Vec::new() };
         let mut old_settings = self.node.clone();
         let mut lines = Vec::new();
-        for (setting, new) in config.new_values() {
+        for (setting, new) in &config.mixed.new_values {
             let old = field(&mut old_settings, setting).map(|old| format_value(old)).unwrap_or_default();
             lines.push(format!("    · node.{setting} changes from {old} to {new}"));
         }
@@ -36,9 +34,9 @@ impl Counterexample {
             let restarts = 0;
             let mut line = format!(
                 "    · {id} starts with the {} values",
-                old_or_new(config.has_new_values(id, restarts))
+                old_or_new(config.mixed.has_new_values(id, restarts))
             );
-            for (boots, restart) in config.mixed_boots(id).windows(2).zip(1..) {
+            for (boots, restart) in config.mixed.boots(id).windows(2).zip(1..) {
                 if boots[0] != boots[1] {
                     line += &format!(", gets the {} ones at restart {restart}", old_or_new(boots[1]));
                 }
@@ -62,7 +60,7 @@ impl Counterexample {
 
 /// Lists the shrinker's candidates: the configurations that have fewer new values, or fewer boots with them.
 pub(super) fn simpler_mixes(config: &Config) -> Vec<Config> {
-    if !config.is_mixed() {
+    if !config.mixed.is_on() {
         return Vec::new();
     }
     let mut candidates = Vec::new();
@@ -73,21 +71,21 @@ pub(super) fn simpler_mixes(config: &Config) -> Vec<Config> {
     };
 
     // The simplest candidate changes no setting on any node.
-    add_candidate(&clear_mixing);
+    add_candidate(&|candidate| candidate.mixed = Mixed::default());
     // Each of these candidates leaves one setting at its old value.
-    for (setting, _) in config.new_values() {
-        add_candidate(&|candidate| candidate.set_new_value(setting, None));
+    for (setting, _) in &config.mixed.new_values {
+        add_candidate(&|candidate| _ = candidate.mixed.new_values.remove(setting));
     }
 
     for id in (1..=config.nodes).map(NodeId) {
-        let boots = config.mixed_boots(id);
+        let boots = config.mixed.boots(id);
         // A node with a shorter list keeps its values through the later restarts.
         for length in 0..boots.len() {
-            add_candidate(&|candidate| candidate.set_mixed_boots(id, &boots[..length]));
+            add_candidate(&|candidate| candidate.mixed.set_boots(id, &boots[..length]));
         }
         // A node that starts with its later values may not need its restart.
         for skipped in 1..boots.len() {
-            add_candidate(&|candidate| candidate.set_mixed_boots(id, &boots[skipped..]));
+            add_candidate(&|candidate| candidate.mixed.set_boots(id, &boots[skipped..]));
         }
     }
     candidates

@@ -73,13 +73,17 @@ impl Recording {
         // all steps.
         let node_settings = &run.node;
         let whole = match (run.schedule(), steps_left) {
-            (Schedule::Timed(config), 0) => subject
-                .simulate(config, node_settings)
+            (Schedule::Timed(config), 0) => (subject.simulate)(config, node_settings)
                 .ok()
                 .map(|outcome| format!("{:016x}", outcome.trace_hash)),
             _ => None,
         };
-        Recording { code: defining_crates(subject.type_path()), steps, digest: format!("{hash:016x}"), whole }
+        Recording {
+            code: defining_crates((subject.type_path)()),
+            steps,
+            digest: format!("{hash:016x}"),
+            whole,
+        }
     }
 
     /// Finds the recording in the text of a replay file. Files of versions up to 0.1.0 have none.
@@ -95,7 +99,7 @@ impl Recording {
     /// Fails if the crates differ. The error names both.
     pub fn check_code(&self, subject: &Subject) -> Result<(), String> {
         let name = subject.name;
-        let current = defining_crates(subject.type_path());
+        let current = defining_crates((subject.type_path)());
         let whose = |code: &str| {
             if code == BUILT_IN_CODE { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
         };

@@ -8,8 +8,7 @@ use std::{
 };
 
 use synod_protocol::{
-    ClientCall, Input, Node, NodeId, Nodes, Observer, Place, ViolationKind, failure::Failure,
-    verdicts::Verdicts,
+    Cause, ClientCall, Input, Node, NodeId, Nodes, Observer, Place, Violation, verdicts::Verdicts,
 };
 use synod_simulator::{
     CONVERGENCE, Config, ConfigError,
@@ -136,7 +135,7 @@ fn replay_actions<A: Simulated>(
     if let Some(violation) = &violation {
         verdicts.violate(violation);
     }
-    Replayed { rows, violation, stopped, skipped, state }.with_verdicts(verdicts)
+    Replayed { rows, violation, stopped, skipped, state, verdicts }
 }
 
 /// Returns a diagram with a lane for each process, including any second copy of a node.
@@ -239,26 +238,25 @@ fn replay_timed<A: Simulated>(
     } else if counterexample.violation.property == DETERMINISM {
         has_nondeterministic_runs::<A>(counterexample, config)?.then(|| counterexample.violation.clone())
     } else {
-        let finished = simulation.finish();
+        let outcome = simulation.outcome();
         let properties = Properties::of::<A>(&node_config_from_json::<A>(&counterexample.node));
         let (_, (invariants, short_timers)) = &*observers.borrow();
         let checked =
-            CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
+            CheckedRun::of::<A>(config, &properties, &outcome, &|name| invariants.not_checked(name));
         verdicts = checked.verdicts;
 
-        let kind = checked.failure.as_ref().map(Failure::kind);
+        let cause = checked.ended.violation.as_ref().map(Violation::cause);
         // A run has stalled if the healed nodes make no progress.
-        rows.is_stalled = matches!(kind, Some(ViolationKind::Stalled { .. }));
+        rows.is_stalled = matches!(cause, Some(Cause::Stalled { .. }));
         // A node that stayed cut off during the liveness phase did not cause the stall, so its pending work
         // is not shown.
         unfinished.retain(|row| !rows.is_bystander(row.at, rows.len()));
 
         if rows.len() < max_rows {
-            if let Some(ViolationKind::Panic(panic)) = kind {
-                rows.add_panic(panic);
+            if let Some(Cause::Panic { node, activity: Some(activity) }) = cause {
+                rows.add_panic(*node, activity);
             } else if checked.ended.violation.as_ref().is_some_and(is_liveness_failure) {
-                let waiting =
-                    unanswered_call_rows::<A>(&verdict::liveness::unanswered(config, &finished.outcome));
+                let waiting = unanswered_call_rows::<A>(&verdict::liveness::unanswered(config, &outcome));
                 // Timeouts that are shorter than a round trip may explain the lack of progress, so the
                 // diagram points them out.
                 let hint = short_timers.hint(config, &counterexample.node);
@@ -271,7 +269,7 @@ fn replay_timed<A: Simulated>(
         }
         checked.ended.violation
     };
-    Ok(Replayed { rows, violation, stopped, skipped: None, state }.with_verdicts(verdicts))
+    Ok(Replayed { rows, violation, stopped, skipped: None, state, verdicts })
 }
 
 /// Compares the traces of two more runs, because one run cannot show nondeterminism.
@@ -319,7 +317,7 @@ fn check_replay_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<
     let counterexample = Counterexample::read(subject, text, accepts_edits)?;
     let _printing = step_log::print_if_asked();
     let violation = step_log::logged(counterexample.seed, "replay", || {
-        subject.replay_until(&counterexample, Until::default())
+        (subject.replay)(&counterexample, Until::default())
     })?
     .violation;
     violation.map_or(Ok(()), |violation| Err(violation.into()))

@@ -9,11 +9,11 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
     let name = test_name(counterexample, subject);
     let replay_file = raw_string(&counterexample.text(subject));
 
-    let replay = match subject.table().adapter_crate {
+    let replay = match subject.adapter_crate {
         Some(adapter_crate) => format!(
             "// This must be the `Cluster` whose `entry` the program runs.\n    {adapter_crate}::cluster().replay(FOUND)"
         ),
-        None => format!("synod::check_replay::<{}>(FOUND)", public_path(subject.type_path())),
+        None => format!("synod::check_replay::<{}>(FOUND)", public_path((subject.type_path)())),
     };
 
     format!(
@@ -72,14 +72,14 @@ fn raw_string(text: &str) -> String {
     format!("r{fence}\"{text}\"{fence}")
 }
 
-/// The crate `synod` re-exports the modules of all lab crates, so a test needs no other dependency to name
+/// The crate `synod` re-exports the algorithms of all lab crates, so a test needs no other dependency to name
 /// their types.
 fn public_path(type_name: &str) -> String {
-    let is_lab_crate =
-        |word: &str| word == "synod_lab_core::" || (word.starts_with("synod_") && word.ends_with("_lab::"));
+    let is_lab_crate = |word: &str| word.starts_with("synod_") && word.ends_with("_lab::");
     let words =
         type_name.split_inclusive(['<', '(', '[', '&', ' ']).flat_map(|path| path.split_inclusive("::"));
-    words.map(|word| if is_lab_crate(word) { "synod::" } else { word }).collect()
+    let path: String = words.map(|word| if is_lab_crate(word) { "synod::" } else { word }).collect();
+    path.replace("synod::own_machine::", "synod::machine::")
 }
 
 #[cfg(test)]
@@ -88,7 +88,7 @@ mod tests {
     fn types_of_lab_crates_are_named_through_synod() {
         let path = super::public_path("synod_a_b_lab::a::A<synod_a::b::B, my_lab::C, synod_c_lab::c::C>");
         assert_eq!(path, "synod::a::A<synod_a::b::B, my_lab::C, synod::c::C>");
-        let path = super::public_path("mine::A<synod_lab_core::load::Words, (synod_b_lab::b::B, u8)>");
-        assert_eq!(path, "mine::A<synod::load::Words, (synod::b::B, u8)>");
+        let path = super::public_path("synod_raft_lab::own_machine::Raft<(mine::Bank, synod_b_lab::b::B)>");
+        assert_eq!(path, "synod::machine::Raft<(mine::Bank, synod::b::B)>");
     }
 }

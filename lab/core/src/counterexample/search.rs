@@ -6,12 +6,14 @@
 //! algorithm through the function pointers of its `Subject`.
 use std::io::BufRead;
 
+use std::time::Duration;
+
 use serde_json::Value as Json;
 use synod_protocol::{ConfigOf, NodeId, Violation, liars::Liars};
 use synod_simulator::{
     AVAILABILITY, Config, STABLE_LEADER, deviations, from_json,
     shrinking::{Progress, report_progress},
-    untimed::{self, Action, ActionExtractor, Minimised, is_same as is_same_violation, minimise, play},
+    untimed::{self, Action, ActionExtractor, Minimised, minimise, play},
 };
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 
@@ -19,10 +21,7 @@ use super::{Counterexample, Schedule, actions, lies::shrink_byzantine_plan, mixe
 pub use crate::data::{Effort, Found, Shrunk};
 use crate::{
     byzantine,
-    load::{
-        chooses_size,
-        compat::{restore_overtime, without_overtime},
-    },
+    load::chooses_size,
     simulated::{Simulated, to_json, why_only_timed},
     subject::{Subject, node_config_from_json, run},
     verdict::{self, UntimedChecker},
@@ -37,7 +36,7 @@ const TIMED_STEP_BUDGET: u64 = 10_000_000;
 /// Runs a configuration, and shrinks its violation. Returns `None` if it violates nothing.
 pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
     // The first attempt reduces the run to a list of actions.
-    match subject.shrink_timed_run(config, node_config) {
+    match (subject.shrink_timed_run)(config, node_config) {
         Shrunk::Holds => None,
         Shrunk::Found(found) => Some(shrink_byzantine_plan(subject, *found)),
         // A scenario requires these two properties of one particular cluster. With fewer nodes or other
@@ -47,7 +46,7 @@ pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Op
             Some(Found { counterexample, before: None, effort: Effort { tries: 0, is_cut_short: false } })
         }
         // In a mixed run, nodes boot with either old or new settings, as in a rolling change.
-        Shrunk::NeedsTimes(violation) if config.is_mixed() => {
+        Shrunk::NeedsTimes(violation) if config.mixed.is_on() => {
             Some(shrink_byzantine_plan(subject, shrink_mixed(subject, config, node_config, &violation)))
         }
         Shrunk::NeedsTimes(violation) => {
@@ -58,7 +57,7 @@ pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Op
 
 /// Makes the untimed runs of a seed, and shrinks their violation. Returns `None` if they violate nothing.
 pub(crate) fn investigate_untimed(subject: &Subject, config: &Config) -> Option<Found> {
-    subject.shrink_untimed_runs(config).map(|found| shrink_byzantine_plan(subject, found))
+    (subject.shrink_untimed_runs)(config).map(|found| shrink_byzantine_plan(subject, found))
 }
 
 /// Makes a run, and shrinks the list of its actions.
@@ -77,7 +76,7 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> S
     }
     // A list also gives all nodes of a mixed run the old settings. If the list still fails, the new settings
     // were not to blame. That argument does not hold for an algorithm that is correct only in timed runs.
-    if config.is_mixed() && why_only_timed::<A>().is_some() {
+    if config.mixed.is_on() && why_only_timed::<A>().is_some() {
         return Shrunk::NeedsTimes(violation);
     }
 
@@ -114,8 +113,7 @@ pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Fou
     // Shrinking drops the times of a debugger's session. If the run ends differently without them, it stays
     // as it is.
     let violation = super::replay::replay::<A>(found, super::replay::Until::default()).ok()?.violation?;
-    let same_violation =
-        shrunk.filter(|shrunk| is_same_violation(&shrunk.counterexample.violation, &violation));
+    let same_violation = shrunk.filter(|shrunk| shrunk.counterexample.violation.is_same(&violation));
     let counterexample = Counterexample { violation, ..found.clone() };
     same_violation.or(Some(Found { counterexample, before: None, effort: Effort::default() }))
 }
@@ -127,7 +125,7 @@ pub(crate) fn shrink_trace<A: Simulated>(
 ) -> Result<Option<Found>, TraceFileError> {
     let header = trace.header().clone();
     // A list of actions cannot give nodes different settings.
-    if from_json::<Config>(&header.config).is_ok_and(|config| config.is_mixed()) {
+    if from_json::<Config>(&header.config).is_ok_and(|config| config.mixed.is_on()) {
         return Ok(None);
     }
 
@@ -224,7 +222,7 @@ fn shrink_timed(subject: &Subject, config: &Config, node_config: &Json, violatio
     // With few deviations left, a list of actions may show the violation, although that of the whole run did
     // not.
     match found.counterexample.schedule() {
-        Schedule::Timed(config) => match subject.shrink_timed_run(config, &found.counterexample.node) {
+        Schedule::Timed(config) => match (subject.shrink_timed_run)(config, &found.counterexample.node) {
             Shrunk::Found(untimed) => *untimed,
             Shrunk::Holds | Shrunk::NeedsTimes(_) => found,
         },
@@ -261,12 +259,13 @@ fn shrink_without_overtime(
     if violation.property != verdict::LIVENESS {
         return None;
     }
-    let short = without_overtime(config)?;
+    let mut short = config.clone();
+    short.liveness.overtime = Some(Duration::ZERO);
     let mut found = shrink_deviations(subject, &short, node_config, violation)?;
     let Schedule::Timed(shrunk) = &mut found.counterexample.course else { return None };
-    restore_overtime(shrunk, config)?;
-    let outcome = subject.simulate(shrunk, &found.counterexample.node).ok()?;
-    found.counterexample.violation = outcome.violation.filter(|again| is_same_violation(again, violation))?;
+    shrunk.liveness.overtime = config.liveness.overtime;
+    let outcome = (subject.simulate)(shrunk, &found.counterexample.node).ok()?;
+    found.counterexample.violation = outcome.violation.filter(|again| again.is_same(violation))?;
     Some(found)
 }
 
@@ -281,22 +280,22 @@ fn shrink_deviations(
     let config_with_deviations = match &config.deviations {
         Some(_) => config.clone(),
         // This runs the seed once, and records its deviations.
-        None => subject.record_deviations(config, node_config)?,
+        None => (subject.record_deviations)(config, node_config)?,
     };
 
     let nodes = config.nodes;
     // Returns the candidate's violation if it is the one being shrunk, and the number of steps spent.
     let run_candidate = |config: &Config| -> (Option<Violation>, u64) {
-        match subject.simulate(config, &subject.resized_node_settings(node_config, nodes, config.nodes)) {
+        match (subject.simulate)(config, &(subject.resized_node_settings)(node_config, nodes, config.nodes)) {
             Ok(outcome) => {
-                let same_violation = outcome.violation.filter(|found| is_same_violation(found, violation));
+                let same_violation = outcome.violation.filter(|found| found.is_same(violation));
                 (same_violation, outcome.counts.steps)
             }
             Err(_) => (None, 0),
         }
     };
 
-    let settings = |size| subject.resized_node_settings(node_config, nodes, size);
+    let settings = |size| (subject.resized_node_settings)(node_config, nodes, size);
     let smaller = |config: &Config| {
         may_remove_node(subject, config).then(|| without_last_node(subject, config, &settings))
     };
@@ -307,7 +306,7 @@ fn shrink_deviations(
         })?;
 
     let (Some(violation), _) = run_candidate(&config) else { return None };
-    let node_config = subject.resized_node_settings(node_config, nodes, config.nodes);
+    let node_config = (subject.resized_node_settings)(node_config, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node_config, violation);
     Some(Found { counterexample, before: Some(before), effort: Effort { tries, is_cut_short } })
 }
@@ -315,22 +314,22 @@ fn shrink_deviations(
 /// Returns whether the cluster may lose a node: it is above its minimum size, has no Byzantine nodes, and its
 /// workload does not choose the size.
 fn may_remove_node(subject: &Subject, config: &Config) -> bool {
-    config.nodes > subject.least_nodes
+    config.nodes > subject.min_nodes
         && config.liars.is_empty()
-        && !chooses_size(subject.drawn_load, config.nodes)
+        && !chooses_size(subject.random_workload, config.nodes)
 }
 
 /// Returns the configuration with one node less, and with the deviations that still apply.
 /// `settings` returns the nodes' settings for a size.
 fn without_last_node(subject: &Subject, config: &Config, settings: &dyn Fn(u32) -> Json) -> Config {
     let nodes = config.nodes - 1;
-    let mut tolerance = subject.fault_tolerance(&config.workload(), nodes);
-    tolerance.needed = tolerance.needed.max(subject.nodes_needed_to_serve(&settings(nodes)));
+    let mut tolerance = (subject.fault_tolerance)(&config.load, nodes);
+    tolerance.needed = tolerance.needed.max((subject.nodes_needed_to_serve)(&settings(nodes)));
     let deviations = config.deviations.as_ref();
     let deviations = deviations.map(|all| all.iter().filter_map(|one| one.within(nodes)).collect());
     let mut smaller = Config { nodes, tolerance, deviations, ..config.clone() };
     // This call clears the removed node's schedule of old and new settings.
-    smaller.set_mixed_boots(NodeId(config.nodes), &[]);
+    smaller.mixed.set_boots(NodeId(config.nodes), &[]);
     smaller
 }
 
@@ -338,11 +337,11 @@ fn without_last_node(subject: &Subject, config: &Config, settings: &dyn Fn(u32) 
 /// random draw depends on its own key, so removing one part of a run does not shift the draws of the others.
 fn shrink_config(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
-    let settings = |size| subject.resized_node_settings(node_config, nodes, size);
+    let settings = |size| (subject.resized_node_settings)(node_config, nodes, size);
     let (config, violation, tries) = simplify_greedily(subject, config, node_config, violation, &|current| {
         simpler_configs(subject, current, &settings)
     });
-    let node_config = subject.resized_node_settings(node_config, nodes, config.nodes);
+    let node_config = (subject.resized_node_settings)(node_config, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node_config, violation);
     Found { counterexample, before: None, effort: Effort { tries, is_cut_short: false } }
 }
@@ -369,10 +368,10 @@ fn simplify_greedily(
                 break 'again;
             }
             tries += 1;
-            let node_config = subject.resized_node_settings(node_config, nodes, candidate.nodes);
+            let node_config = (subject.resized_node_settings)(node_config, nodes, candidate.nodes);
             let violated =
-                subject.simulate(&candidate, &node_config).ok().and_then(|outcome| outcome.violation);
-            if let Some(same_violation) = violated.filter(|found| is_same_violation(found, &violation)) {
+                (subject.simulate)(&candidate, &node_config).ok().and_then(|outcome| outcome.violation);
+            if let Some(same_violation) = violated.filter(|found| found.is_same(&violation)) {
                 config = candidate;
                 violation = same_violation;
                 continue 'again;

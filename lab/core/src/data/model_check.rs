@@ -32,20 +32,30 @@ pub struct Options {
     pub limits: Limits,
     /// The coverage goal to which a path is wanted. Only a breadth-first search finds one.
     pub show: Option<String>,
-}
-
-/// The options of a check beyond those of [`Options`], which users construct and which therefore cannot gain
-/// fields.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct ExtraOptions {
     /// The random walks that accompany a breadth-first search.
     pub walks: Option<WalkPlan>,
     /// Whether some of those walks get a larger budget.
     pub looks_further: bool,
     /// The progress that is required from each quiescent state.
     pub recovery: Option<Recovery>,
+}
+
+/// Searches the first scope as it is, breadth first and on one thread.
+impl Default for Options {
+    fn default() -> Options {
+        Options {
+            scope: None,
+            nodes: None,
+            budget: None,
+            engine: Engine::Bfs,
+            threads: 1,
+            limits: Limits::default(),
+            show: None,
+            walks: None,
+            looks_further: false,
+            recovery: None,
+        }
+    }
 }
 
 /// The progress that a check requires after the faults end.
@@ -106,10 +116,12 @@ pub enum OptionError {
         /// The highest node that the opening names.
         named: u32,
     },
-    /// The cluster cannot have the requested Byzantine nodes, lose the requested disks, or be checked for
-    /// recovery.
+    /// The cluster cannot have the requested Byzantine nodes.
     #[error("{0}")]
     Liars(String),
+    /// The algorithm or the scope does not support an option, such as lost disks.
+    #[error("{0}")]
+    Unsupported(String),
     /// The model checker returned an error.
     #[error(transparent)]
     Check(#[from] CheckError),
@@ -221,31 +233,4 @@ impl CheckReport {
         }
         verdicts
     }
-}
-
-/// The older form of [`CheckReport`], without `unchecked`. Users may construct it, so it cannot gain fields.
-#[derive(Clone, Debug)]
-pub struct Exploration {
-    /// The name of the scope.
-    pub scope: &'static str,
-    /// The scope's one-line description.
-    pub about: &'static str,
-    /// The size of the cluster.
-    pub nodes: u32,
-    /// How the scope is bounded, in a line. The line also names the properties that could not be checked.
-    pub bounds: String,
-    /// The limit on each kind of fault or input, by name.
-    pub budget: Vec<(&'static str, u8)>,
-    /// The statistics of the search, such as the number of states.
-    pub counts: Counts,
-    /// Whether the search visited every reachable state, and reached a verdict on every history.
-    pub is_exhausted: bool,
-    /// The names of the invariants that were checked.
-    pub always: Vec<&'static str>,
-    /// The coverage goals, and whether the search reached them.
-    pub sometimes: Vec<GoalResult>,
-    /// The violation that was found, if any.
-    pub found: Option<Found>,
-    /// The path to the goal of [`Options::show`], if the search reached it.
-    pub shown: Option<Counterexample>,
 }

@@ -13,12 +13,11 @@ use std::{cmp::Ordering, collections::BTreeSet, time::Duration};
 
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
-use synod_simulator::{Config, Draws, Fault, Site};
+use synod_simulator::{Config, Draws, Fault, LivenessPromise, Require, Site};
 
 use super::{Overrides, one_of};
 use crate::{
     durations,
-    load::compat::remove_requirements,
     node_fields::{Difference, differences, field, format_value, is_within, leaves},
     node_knobs,
     simulated::dropped_nodes,
@@ -47,18 +46,18 @@ pub(crate) fn mixed_run(
     share: f64,
 ) -> Option<Config> {
     // These rules say in which settings the nodes of one cluster may differ.
-    let mixing_rules = &algorithm.table().mixing;
+    let mixing_rules = &algorithm.mixing;
     let draws = &mut Draws::new(base_run.seed, Site::Swarm, MIXED_KEY, 0);
     // An algorithm declares as "free" the settings that an operator may change in an existing cluster.
     let has_changeable_setting = || (mixing_rules.declared)().free().next().is_some();
     // The base run is already mixed if the user has given both the new values and the nodes that get them.
-    if !draws.chance(share) || base_run.is_mixed() || !has_changeable_setting() {
+    if !draws.chance(share) || base_run.mixed.is_on() || !has_changeable_setting() {
         return None;
     }
 
     // These node settings are `None` unless the user's options change those that the seed draws.
     let overridden_settings = overrides.node(algorithm, base_run).ok()?;
-    let old = overridden_settings.unwrap_or_else(|| algorithm.random_node_settings(base_run));
+    let old = overridden_settings.unwrap_or_else(|| (algorithm.random_node_settings)(base_run));
     let search = SettingsSearch { algorithm, base_run, overrides, old: &old };
 
     // In an isolating run, one node is cut off while all others restart with other values.
@@ -68,7 +67,7 @@ pub(crate) fn mixed_run(
     let factor = if isolates { 8 } else { one_of(draws, &[2, 4]) };
 
     // The user may have given the new values with `mixed.node.SETTING=VALUE`.
-    let has_user_values = base_run.new_values().next().is_some();
+    let has_user_values = !base_run.mixed.new_values.is_empty();
     let mut config = if has_user_values {
         base_run.clone()
     } else if let Some(config) = search.with_an_alternative().or_else(|| search.with_one_setting_changed()) {
@@ -88,18 +87,19 @@ pub(crate) fn mixed_run(
         let starts_new = !has_user_values || draws.chance(0.5);
         config = isolated::run(&config, mixing_rules.has_leader, starts_new, draws).unwrap_or(config);
     }
-    if !config.is_mixed() {
+    if !config.mixed.is_on() {
         draw_boots(&mut config, draws);
     }
     let is_alternative = (mixing_rules.alternatives)(&old).contains(&new);
     if is_alternative {
         for node in dropped_nodes(&old, &new) {
-            config.set_mixed_boots(node, &[]);
+            config.mixed.set_boots(node, &[]);
         }
     }
 
     // Requirements such as the longest allowed outage were chosen for the old settings.
-    remove_requirements(&mut config);
+    config.require = Require::default();
+    config.liveness.promise.take_if(|promise| *promise == LivenessPromise::UnderLoad);
     if is_alternative || may_prevent_progress(&differences(&old, &new)) {
         skip_liveness_check(&mut config);
     }
@@ -119,7 +119,7 @@ fn draw_boots(config: &mut Config, draws: &mut Draws) {
     for (index, node) in nodes.into_iter().enumerate() {
         let mut is_new_at_boot = vec![index < starting_new];
         is_new_at_boot.resize_with(RANDOM_BOOTS, || draws.chance(0.5));
-        config.set_mixed_boots(node, &is_new_at_boot);
+        config.mixed.set_boots(node, &is_new_at_boot);
     }
 }
 
@@ -161,7 +161,7 @@ impl SettingsSearch<'_> {
     /// Picks one of the algorithm's own alternatives. This takes one in four mixed runs of settings that have
     /// any.
     fn with_an_alternative(&self) -> Option<Config> {
-        let mixing_rules = &self.algorithm.table().mixing;
+        let mixing_rules = &self.algorithm.mixing;
         let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 2);
         if !draws.chance(0.25) {
             return None;
@@ -185,9 +185,9 @@ impl SettingsSearch<'_> {
     /// Flips a flag, turns an option off, or halves a number that cannot be doubled. This takes one in four
     /// mixed runs of an algorithm that draws no settings.
     fn with_one_setting_changed(&self) -> Option<Config> {
-        let mixing_rules = &self.algorithm.table().mixing;
+        let mixing_rules = &self.algorithm.mixing;
         let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 1);
-        let drawn = |seed| self.algorithm.random_node_settings(&Config { seed, ..self.base_run.clone() });
+        let drawn = |seed| (self.algorithm.random_node_settings)(&Config { seed, ..self.base_run.clone() });
         if !draws.chance(0.25) || (1..OTHER_SEEDS as u64).any(|seed| drawn(seed) != drawn(0)) {
             return None;
         }
@@ -227,7 +227,7 @@ impl SettingsSearch<'_> {
     /// Multiplies the integers, and the durations above `unscaled_up_to`. Nothing is divided, because a
     /// shorter timeout or a smaller margin could be wrong for the run's network and clocks.
     fn scaled(&self, factor: u32, unscaled_up_to: Duration) -> Option<Config> {
-        let mixing_rules = &self.algorithm.table().mixing;
+        let mixing_rules = &self.algorithm.mixing;
         // The result is an error for invalid settings, and `Ok(false)` if they change the fault model or the
         // properties.
         let has_same_model = |new: &Json| (mixing_rules.has_same_model)(self.old, new, self.base_run.nodes);
@@ -285,7 +285,7 @@ impl SettingsSearch<'_> {
     /// Returns the base run with a change to these settings, or `None` if they equal the old ones or cannot
     /// share a cluster with them.
     fn config_changing_to(&self, new: Json) -> Option<Config> {
-        let mixing_rules = &self.algorithm.table().mixing;
+        let mixing_rules = &self.algorithm.mixing;
         let new = self.with_overrides(new)?;
         let changed = differences(self.old, &new);
         // A list may name nodes, and the fault model depends on their roles.
@@ -298,10 +298,10 @@ impl SettingsSearch<'_> {
     }
 
     fn with_new_values(&self, new: &Json) -> Option<Config> {
-        let mixing_rules = &self.algorithm.table().mixing;
+        let mixing_rules = &self.algorithm.mixing;
         let mut config = self.base_run.clone();
         for Difference { setting, new, .. } in differences(self.old, new) {
-            config.set_new_value(&setting, Some(format_value(new)));
+            config.mixed.new_values.insert(setting, format_value(new));
         }
         // A run stores only the changed values, as text. Applying them to the old settings must give the new
         // ones again.

@@ -39,9 +39,9 @@ impl Overrides {
         if self.slowdown() == 1 {
             return false;
         }
-        let nodes = algorithm.least_nodes.max(5);
+        let nodes = algorithm.min_nodes.max(5);
         let durations_of_seed = |seed| {
-            durations::in_settings(&algorithm.random_node_settings(&Config { nodes, ..Config::new(seed) }))
+            durations::in_settings(&(algorithm.random_node_settings)(&Config { nodes, ..Config::new(seed) }))
         };
         let samples: Vec<_> = (0..SAMPLES).map(durations_of_seed).collect();
 
@@ -54,7 +54,7 @@ impl Overrides {
 
     /// Returns the node settings that the seed draws, fitted to the network.
     pub(super) fn random_node_settings(&self, algorithm: &Subject, config: &Config) -> Json {
-        let mut node_settings = algorithm.random_node_settings(config);
+        let mut node_settings = (algorithm.random_node_settings)(config);
         if self.slows_nodes(algorithm) {
             durations::multiply(&mut node_settings, self.slowdown());
         }

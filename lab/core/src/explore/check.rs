@@ -4,8 +4,7 @@ use std::net::SocketAddr;
 
 use synod_model_check::Counts;
 
-use super::{Exploration, Listed, OptionError, Options};
-use crate::subject::table::ModelCheckFn;
+use super::{CheckReport, Listed, OptionError, Options};
 
 /// The functions that `synod check` calls for an algorithm.
 #[allow(
@@ -17,15 +16,8 @@ pub struct Check {
     /// Lists the algorithm's scopes, that is, its model-checking configurations.
     pub scopes: fn() -> Vec<Listed>,
     /// Model-checks one scope. The callback receives the progress, and returns whether to continue.
-    pub explore: fn(&Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<Exploration, OptionError>,
+    pub explore: fn(&Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<CheckReport, OptionError>,
     /// Serves stateright's Explorer at the address. The callback receives a description of the scope.
     #[cfg(feature = "stateright")]
     pub serve: fn(&Options, SocketAddr, &dyn Fn(String)) -> Result<(), OptionError>,
-}
-
-/// An algorithm's model checker, as the lab calls it (`run`) and as the released API offers it (`public`).
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ModelChecker {
-    pub(crate) run: ModelCheckFn,
-    pub(crate) public: Check,
 }

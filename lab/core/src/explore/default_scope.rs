@@ -10,8 +10,8 @@ use synod_protocol::{ClientId, Node};
 use synod_simulator::{Draws, Site};
 
 use super::{
-    CheckReport, Exploration, ExtraOptions, OptionError, Options, ScopeWithFaults,
-    check::{Check, ModelChecker},
+    CheckReport, OptionError, Options, ScopeWithFaults,
+    check::Check,
     explore_replaying,
     faults::{survives_crashes, survives_early_timers},
     list_scopes, select_scope,
@@ -25,12 +25,10 @@ type NoInvariants = ();
 const STATES_AFTER_A_FAILED_WALK: u64 = 20_000;
 
 /// Returns the functions of `synod check` for an algorithm without scopes.
-pub(crate) const fn default_model_checker<A: Simulated>() -> ModelChecker {
-    let released_api = Check {
+pub(crate) const fn default_model_checker<A: Simulated>() -> Check {
+    Check {
         scopes: || list_scopes(vec![default_scope::<A>()]),
-        explore: |options, should_continue| {
-            check_default_scope::<A>(options, ExtraOptions::default(), should_continue).map(Exploration::from)
-        },
+        explore: check_default_scope::<A>,
         // This function serves stateright's Explorer, a web page for browsing the states.
         #[cfg(feature = "stateright")]
         serve: |options, address, ready| {
@@ -40,23 +38,23 @@ pub(crate) const fn default_model_checker<A: Simulated>() -> ModelChecker {
                 ready,
             )
         },
-    };
-    ModelChecker { run: check_default_scope::<A>, public: released_api }
+    }
 }
 
 fn check_default_scope<A: Simulated>(
     options: &Options,
-    mut extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
+    let mut options = options.clone();
+
     // No user has chosen this budget, so the walks need not keep to it.
-    extra.looks_further |= options.budget.is_none();
-    if let Some(walks) = &mut extra.walks {
+    options.looks_further |= options.budget.is_none();
+    if let Some(walks) = &mut options.walks {
         walks.min_states = walks.min_states.min(STATES_AFTER_A_FAILED_WALK);
     }
 
-    let (scope, faults) = select_default_scope::<A>(options)?;
-    explore_replaying::<A, NoInvariants>(scope, faults, options, extra, should_continue)
+    let (scope, faults) = select_default_scope::<A>(&options)?;
+    explore_replaying::<A, NoInvariants>(scope, faults, &options, should_continue)
 }
 
 /// Returns the default scope, with the number of nodes and the budget that the options ask for.

@@ -17,7 +17,7 @@ use crate::simulated::Simulated;
 /// # Errors
 /// There is no such scope, or the model checker cannot check its nodes.
 pub fn scope_model<A: Explored>(scope: &str) -> Result<Cluster<A::Node, A::Memory>, OptionError> {
-    let options = Options { scope: Some(scope.to_owned()), ..super::default_options() };
+    let options = Options { scope: Some(scope.to_owned()), ..Options::default() };
     let model = model::<A, A::Memory>(own_scope::<A>(&options)?)?;
     Ok(model.with_symmetry(A::SYMMETRY).with_reachable_goals(&[]))
 }
@@ -50,7 +50,7 @@ pub(super) fn serve_scope<A: Simulated, M: Watch<A::Node>>(
 pub(crate) fn model<A: Simulated, M: Watch<A::Node>>(
     (scope, faults): ScopeWithFaults<A>,
 ) -> Result<Cluster<A::Node, M>, OptionError> {
-    require_clones::<A>().map_err(OptionError::unsupported)?;
+    require_clones::<A>().map_err(OptionError::Unsupported)?;
     scope.liars.check_mutator().map_err(CheckError::Liars)?;
 
     let model = cluster::<A, M>(scope).with_faults(faults).with_views(views::<A>());

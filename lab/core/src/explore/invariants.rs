@@ -8,7 +8,9 @@ use std::cell::RefCell;
 #[cfg(feature = "stateright")]
 use std::{sync::mpsc, thread};
 
-use synod_model_check::{Action, CheckError, Cluster as Model, Engine, Limits, Progress, Scope, Watch};
+use synod_model_check::{
+    Action, CheckError, Checked, Cluster as Model, Engine, Limits, Progress, Scope, Watch,
+};
 use synod_protocol::{
     Algorithm, Node as _, Observer as _, Violation,
     verdicts::{Verdict, Verdicts},
@@ -18,7 +20,7 @@ use synod_simulator::{
     untimed::{RandomChoices, UntimedCluster},
 };
 
-use super::{SearchResult, to_actions::Translator};
+use super::to_actions::Translator;
 use crate::simulated::{self, Invariants, Simulated};
 
 /// Returns the algorithm's invariants, if any of them remembers earlier steps.
@@ -88,15 +90,14 @@ pub(crate) fn with_replays<A: Simulated, M: Watch<A::Node>>(
 /// The model's `Watch` has further invariants, which the model checker tests itself.
 pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     model: Model<A::Node, M>,
-    goal: &str,
     engine: Engine,
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
     verdicts: &mut Verdicts,
-) -> SearchResult<A::Node> {
+) -> Result<Checked<A::Node>, CheckError> {
     let Some(invariants) = with_memory::<A>() else {
-        return model.check_with_goal_path(goal, engine, threads, limits, progress);
+        return model.check(engine, threads, limits, progress);
     };
     // An untimed cluster's clocks differ from the model checker's, so it cannot replay the paths of nodes
     // that read them. Such nodes declare a bound on the error of their clocks.
@@ -109,10 +110,9 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     let active_invariants = RefCell::new(invariants);
     let mut replayer = PathReplayer::<A>::new(&scope, &opening, &active_invariants);
     // The search is the same, and each of its paths is also replayed.
-    let searched =
-        model.check_paths(goal, engine, threads, limits, progress, &mut |shared_prefix, actions| {
-            replayer.check_path(shared_prefix, actions)
-        });
+    let searched = model.check_paths(engine, threads, limits, progress, &mut |shared_prefix, actions| {
+        replayer.check_path(shared_prefix, actions)
+    });
 
     for InvariantCoverage { name, why_unchecked, .. } in replayer.coverage {
         verdicts.set(name, Verdict::holds_unless_unchecked(why_unchecked));

@@ -97,7 +97,7 @@ impl<N: Node> Replicas<N> {
         // The handlers must see the same Byzantine nodes and tunable thresholds as in the recorded run.
         effects.set_liars(&header.liars);
         effects.set_thresholds(
-            from_json::<Config>(&header.config).map(|run| run.thresholds()).unwrap_or_default(),
+            from_json::<Config>(&header.config).map(|run| Vec::from_iter(run.thresholds)).unwrap_or_default(),
         );
         let is_from_real_nodes = header.config["real"] == true;
         if is_from_real_nodes {
@@ -148,7 +148,7 @@ impl<N: Node> Replicas<N> {
         let node_after_step = catch_unwind(AssertUnwindSafe(|| match &step.what {
             StepKind::Booted { clock, records, view, .. } => {
                 let changed_settings =
-                    changed_settings.as_ref().filter(|(_, run)| run.has_new_values(id, replica.boots));
+                    changed_settings.as_ref().filter(|(_, run)| run.mixed.has_new_values(id, replica.boots));
                 let config = changed_settings.map_or(&*config, |(new, _)| new);
                 replica.boots += 1;
                 while replica.applied_records < *records {

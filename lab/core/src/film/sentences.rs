@@ -14,7 +14,7 @@ use synod_protocol::{Node, NodeId, Step};
 
 use super::{
     Captions,
-    compat::{can_share_sentence, without_emphasis},
+    phrases::{can_share_sentence, without_emphasis},
 };
 
 /// A step with more phrases than these would fill the screen.

@@ -8,7 +8,7 @@ use std::{
 };
 
 use synod_linearizability::{Call, Model, Options, Verdict, check_model};
-use synod_protocol::{ClientCall, StateMachine, compat, replica::Replica, weight as estimated_bytes};
+use synod_protocol::{ClientCall, StateMachine, replica::Replica, weight as estimated_bytes};
 
 use super::checks::quoted;
 use crate::{Promise, promise::Judged, readable};
@@ -57,7 +57,7 @@ fn check_history<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
             Judged::Kept(format!("an order of all {} commands explains every output", calls.len()))
         }
         Ok(Verdict::NotLinearizable(violation)) => Judged::Broken(violation.to_string()),
-        Ok(Verdict::Unknown { why, .. }) => Judged::Undecided(compat::undecided_text(&why.to_string())),
+        Ok(Verdict::Unknown { why, .. }) => Judged::Undecided(why.to_string()),
         other => Judged::Undecided(format!("{other:?}")),
     }
 }

@@ -90,7 +90,7 @@ fn sample_of(run: Run) -> Sample {
     // Liveness has no verdict if so many nodes have failed permanently that the rest cannot serve.
     let is_undecided = matches!(consistency, Judged::Undecided(_))
         || matches!(run.liveness, Liveness::TooFewLeft { .. })
-        || run.reached_step_limit();
+        || run.reached_step_limit;
     let counts_over_time = run.story.series().clone();
     Sample { series: counts_over_time, violation: run.violation.or(broken).or(stalled), is_undecided }
 }

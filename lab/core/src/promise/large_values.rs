@@ -43,7 +43,7 @@ impl<N: Node> Copy for LargeValues<N> {}
 
 /// The part of the promise that needs no type of the algorithm.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Scale {
+pub struct Scale {
     pub(crate) bytes: usize,
     pub(crate) slowest: Duration,
     pub(crate) settings: &'static [(&'static str, &'static str)],

@@ -17,9 +17,9 @@ impl Entry {
     pub fn lecture(&self) -> Result<RunDefaults, ScenarioError> {
         let algorithm = &self.subject;
         let parse_scenario = self.scenario;
-        let scenario = parse_scenario(algorithm.table().lecture)?;
+        let scenario = parse_scenario(self.lecture)?;
         let small = Config {
-            nodes: algorithm.least_nodes.max(3),
+            nodes: algorithm.min_nodes.max(3),
             clients: 2,
             operations: 16,
             safety: Duration::from_secs(2),

@@ -110,8 +110,7 @@ pub fn are_alike(algorithm: &Subject, one: &(Config, Json), other: &(Config, Jso
     let final_result = |(config, node_settings): &RunSettings| {
         let mut config = config.clone();
         config.set_knob("max_steps", MAX_STEPS).ok()?;
-        let ended = algorithm
-            .simulate(&config, node_settings)
+        let ended = (algorithm.simulate)(&config, node_settings)
             .ok()
             .filter(|ended| !config.reached_step_limit(&ended.counts, ended.end))?;
         Some((ended.violation, ended.counts, ended.end))
@@ -119,7 +118,7 @@ pub fn are_alike(algorithm: &Subject, one: &(Config, Json), other: &(Config, Jso
 
     let (_, one_node_settings) = one;
     let (_, other_node_settings) = other;
-    algorithm.property_names(one_node_settings) == algorithm.property_names(other_node_settings)
+    (algorithm.property_names)(one_node_settings) == (algorithm.property_names)(other_node_settings)
         && PREFIX_STEPS.into_iter().all(|steps| prefix_hash(one, steps) == prefix_hash(other, steps))
         && final_result(one).is_some_and(|end| Some(end) == final_result(other))
 }

@@ -12,10 +12,10 @@ use crate::node_fields::{differences, is_within, set_field};
 
 /// The type-erased functions of an algorithm that mixed runs need.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Mixing {
+pub struct Mixing {
     /// Returns which settings the algorithm declares as fixed, and which as free to change at a restart.
     pub(crate) declared: fn() -> Settings,
-    pub(crate) has_leader: bool,
+    pub has_leader: bool,
     /// The names of the free settings that may change only while all nodes are stopped, separated by spaces.
     same_on_all_nodes: &'static str,
     /// Checks that settings can be read as the algorithm's own type.
@@ -60,7 +60,7 @@ impl Mixing {
     /// Returns the new settings of a run, or `None` if it changes no value.
     pub(crate) fn new_settings(&self, config: &Config, old: &Json) -> Result<Option<Json>, String> {
         let mut new = None;
-        for (setting, value) in config.new_values() {
+        for (setting, value) in &config.mixed.new_values {
             let invalid = |why: &str| format!("mixed.node.{setting}={value}: {why}");
             set_field(self.read, new.get_or_insert_with(|| old.clone()), setting, value)
                 .map_err(|why| invalid(&why))?;
@@ -75,7 +75,7 @@ impl Mixing {
         // Settings that the algorithm itself offers need not keep the fault model. But a node that they leave
         // out cannot boot with them.
         if (self.alternatives)(old).contains(&new) {
-            let is_new = |node: &NodeId| config.mixed_boots(*node).contains(&true);
+            let is_new = |node: &NodeId| config.mixed.boots(*node).contains(&true);
             return match dropped_nodes(old, &new).into_iter().find(is_new) {
                 Some(node) => Err(format!("mixed.node.* leaves {node} out, so mixed.{node} must be old")),
                 None => Ok(Some(new)),
@@ -112,7 +112,7 @@ pub(crate) fn new_config<A: Simulated>(
     config: &Config,
     old: &ConfigOf<A>,
 ) -> Result<Option<ConfigOf<A>>, String> {
-    if config.new_values().next().is_none() {
+    if config.mixed.new_values.is_empty() {
         return Ok(None);
     }
     let old = to_json(old).map_err(|error| error.to_string())?;

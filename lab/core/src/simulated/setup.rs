@@ -53,12 +53,12 @@ pub fn simulation<'a, A: Simulated>(
 pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
     // Some requests quote an earlier response, such as a lock's token.
     let reuse_response = A::reuse_response();
-    let load = match (config.value_bytes(), A::promise().large_values) {
+    let load = match (config.client.value_bytes, A::promise().large_values) {
         (Some(bytes), Some(large)) => {
             let request = large.request;
             Load::new(move |client, nth, draws| request(client, nth, bytes, draws))
         }
-        _ => A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)),
+        _ => A::load(&config.load).unwrap_or_else(|_| Load::new(A::request)),
     };
     load.repeating(reuse_response).with_requests(scripted_requests::<A>(config).unwrap_or_default())
 }
@@ -66,12 +66,10 @@ pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
 /// Reads the requests of a scenario's calls.
 fn scripted_requests<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>)>, ConfigError> {
     let mut requests = Vec::new();
-    for ScriptedCall { client, request, .. } in config.scripted_calls() {
-        let parse_error = |examples: String| {
-            ConfigError::other(format!("the call \"{request}\" is not a request; examples: {examples}"))
-        };
+    for (client, _, ScriptedCall { request, .. }) in config.scripted_calls() {
+        let parse_error = |examples| ConfigError::NoRequest { request: request.clone(), examples };
         // The algorithm parses the request as a user would type it.
-        let parsed = A::parse_request(client, &request).map_err(parse_error)?;
+        let parsed = A::parse_request(client, request).map_err(parse_error)?;
         requests.push((client, parsed));
     }
     Ok(requests)
@@ -90,7 +88,7 @@ pub fn simulation_of<'a, A: Simulated>(
     if A::ASKS_IN_ORDER {
         refuse_open_loop(config)?;
     }
-    if config.value_bytes().is_some() && A::promise().large_values.is_none() {
+    if config.client.value_bytes.is_some() && A::promise().large_values.is_none() {
         let why =
             "it has no request of a given size (`Promise::with_large_values`); leave client.value_bytes out";
         return Err(ConfigError::Nodes(why.to_owned()));
@@ -130,7 +128,7 @@ pub fn simulate<A: Simulated>(
 
 /// Passes the algorithm's hooks for fault injection, scenarios, liveness and convergence to the simulator.
 pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> SimulationOf<'_, A> {
-    let large_values = simulation.config().value_bytes().and_then(|_| A::promise().large_values);
+    let large_values = simulation.config().client.value_bytes.and_then(|_| A::promise().large_values);
     let simulation = match large_values.and_then(|large| large.disagreement).or(A::disagreement()) {
         Some(convergence_check) => simulation.disagreement(convergence_check),
         None => simulation,

@@ -34,7 +34,7 @@ const STRICT_SERIALIZABILITY: &str = "Strict Serializability";
 
 /// Boots the nodes of a run, and executes none of its actions.
 pub fn boot(subject: &Subject, run: &Counterexample) -> Box<dyn Cluster> {
-    (subject.table().boot_debugger)(run)
+    (subject.boot_debugger)(run)
 }
 
 /// Implements [`boot`] for one algorithm.
@@ -89,7 +89,7 @@ impl<A: Simulated> Drop for TypedCluster<A> {
 
 impl<N: Node> Observer<N> for Recorder<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        if append_step(&mut self.trace, step, step.fault_event(nodes).as_deref()).is_err() {
+        if append_step(&mut self.trace, step).is_err() {
             // Ending the incomplete line lets the reader of the trace report it as invalid.
             self.trace.push(b'\n');
         }

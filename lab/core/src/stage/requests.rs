@@ -20,12 +20,12 @@ pub fn typed_request(
     via: NodeId,
     text: &str,
 ) -> Result<Vec<ActionLine>, String> {
-    Ok(vec![(subject.table().parse_request)(client, via, text)?])
+    Ok(vec![(subject.parse_request)(client, via, text)?])
 }
 
 /// Formats an action, with its request as a user enters it: `c1 asks n1: x=1`.
 pub fn in_words(subject: &Subject, action: &ActionLine) -> String {
-    (subject.table().format_request)(action).unwrap_or_else(|| action.text.clone())
+    (subject.format_request)(action).unwrap_or_else(|| action.text.clone())
 }
 
 /// Implements [`typed_request`] for one algorithm. The request reaches the node `via` at once.

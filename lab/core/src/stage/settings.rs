@@ -25,7 +25,7 @@ pub struct Changed {
 /// Lists the changed settings of the nodes, and then those of the Byzantine nodes.
 pub fn changed(subject: &Subject, run: &Counterexample) -> Vec<Changed> {
     let defaults =
-        json!({ "node": subject.default_node_settings(&Config { nodes: run.nodes, ..Config::new(0) }) });
+        json!({ "node": (subject.default_node_settings)(&Config { nodes: run.nodes, ..Config::new(0) }) });
     // A run stores the plan of its Byzantine nodes among the nodes' settings. That plan is listed separately.
     let given = json!({ "node": byzantine::without_plan(&run.node) });
     let node_settings = differences(&defaults, &given).into_iter().map(|difference| Changed {

@@ -39,17 +39,17 @@ pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) ->
     };
     let properties = Properties::of::<A>(&node);
     let sampler = RefCell::new(sampler);
-    let finished = simulation::<A>(config, node, &sampler)?.run_to_end();
+    let outcome = simulation::<A>(config, node, &sampler)?.run();
     let Sampler { meter, messages, bytes, .. } = sampler.into_inner();
 
     let mut readings = Readings::default();
     if let Some(mut meter) = meter {
-        meter.report(finished.outcome.end, &mut readings);
+        meter.report(outcome.end, &mut readings);
     }
-    let waits = finished.outcome.calls.iter().filter_map(latency_ns).collect();
+    let waits = outcome.calls.iter().filter_map(latency_ns).collect();
     // Check the history and liveness. The verdicts per property are dropped, so no reasons for skipped checks
     // are needed.
-    let CheckedRun { ended, .. } = CheckedRun::of::<A>(config, &properties, &finished, &|_| None);
+    let CheckedRun { ended, .. } = CheckedRun::of::<A>(config, &properties, &outcome, &|_| None);
     Ok(Sample { ended, waits, messages, bytes: bytes.unwrap_or(0), readings })
 }
 

@@ -13,10 +13,7 @@ use synod_protocol::{
     note::{Importance, RoleChange, Shown, Term},
 };
 
-use super::{
-    Line,
-    compat::{has_reason, split_reason},
-};
+use super::Line;
 
 /// Follows the candidates and the leaders of a run, and adds what it knows of them to lines and captions.
 #[derive(Debug, Default)]
@@ -127,7 +124,7 @@ impl Leaders {
 
         let text = note.text_with_reason().unwrap_or_else(|| (*why).to_owned());
         // A text with a reason has the form `what: reason`.
-        Some(match split_reason(&text) {
+        Some(match text.split_once(": ") {
             Some((what, reason)) => format!("{what} and STOPS LEADING: {reason}"),
             None if *why != text && lacks_reason(&note) => format!("{text} and STOPS LEADING: it {why}"),
             None => format!("{text} and STOPS LEADING"),
@@ -168,4 +165,10 @@ impl Leaders {
 /// because its text, such as `learns of term 2`, already names the cause.
 fn lacks_reason(note: &Note) -> bool {
     note.shown != Shown::Nowhere && !has_reason(note)
+}
+
+/// Returns whether a note gives a reason. An algorithm may write one after a colon in the text, and leave
+/// `Note::reason` empty.
+fn has_reason(note: &Note) -> bool {
+    note.reason.is_some() || note.text.as_ref().is_some_and(|text| text.contains(':'))
 }

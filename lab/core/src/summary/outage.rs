@@ -4,7 +4,7 @@ use std::{fmt, time::Duration};
 use serde::Serialize;
 use synod_protocol::{
     Node, NodeId, Nodes, Observer, Place, Step, StepKind, Time, Violation,
-    fault::{FaultEvent, FaultKind, InjectedFault, Timing},
+    fault::{Fault, FaultEvent, InjectedFault, Timing},
 };
 use synod_simulator::{ClientOutage, Config, Outages};
 
@@ -108,8 +108,7 @@ impl FaultPeriods {
         // Continuous faults, such as loss, have no periods. They count if the outage began before fault
         // injection ended.
         if self.healed_at.is_none_or(|healed_at| period.from < healed_at) {
-            let continuous =
-                config.fault_kinds().into_iter().filter(|kind| kind.timing() == Timing::Continuous);
+            let continuous = config.faults().into_iter().filter(|kind| kind.timing() == Timing::Continuous);
             faults.extend(continuous.map(|kind| InjectedFault::new(kind, &[])));
         }
         LongestOutage { period, faults }
@@ -117,11 +116,11 @@ impl FaultPeriods {
 }
 
 fn crash(node: NodeId) -> InjectedFault {
-    InjectedFault::new(FaultKind::Crash, &[node])
+    InjectedFault::new(Fault::Crash, &[node])
 }
 
 impl<N: Node> Observer<N> for FaultPeriods {
-    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         match (&step.what, step.place) {
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
                 // A node whose disk fails permanently may be down already, and must not count twice.
@@ -129,7 +128,7 @@ impl<N: Node> Observer<N> for FaultPeriods {
                 self.open.push((crash(node), step.at));
             }
             (StepKind::Booted { .. }, Place::Node(node)) => self.close(&crash(node), step.at),
-            _ if let Some(event) = step.fault_event(nodes) => self.record(&event, step.at),
+            _ if let Some(event) = step.what.fault_event() => self.record(&event, step.at),
             _ => {}
         }
         Ok(())

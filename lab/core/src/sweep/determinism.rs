@@ -35,7 +35,7 @@ pub(super) fn violation(subject: &Subject) -> Violation {
 
 /// Returns the counterexample of a seed that violates only determinism, or `None` if its runs are equal.
 pub(super) fn counterexample_of(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
-    let run_and_hash = || subject.simulate(config, node_config).ok().map(|ended| ended.trace_hash);
+    let run_and_hash = || (subject.simulate)(config, node_config).ok().map(|ended| ended.trace_hash);
     if run_and_hash() == run_and_hash() {
         return None;
     }

@@ -5,15 +5,12 @@
 use std::time::Duration;
 
 use serde_json::Value as Json;
-use synod_simulator::{Client, Config, ConfigError, Draws, Fault, LivenessGoal, Override, Site, Strikes};
+use synod_simulator::{
+    Client, Config, ConfigError, Draws, Fault, LivenessGoal, LivenessPromise, Override, Site, Strikes,
+};
 
 use super::Options;
-use crate::{
-    configure::configure,
-    load::{LARGE_VALUES_PREFIX, require_progress_under_load},
-    promise::Scale,
-    subject::Subject,
-};
+use crate::{configure::configure, load::LARGE_VALUES_PREFIX, promise::Scale, subject::Subject};
 
 /// The share of the seeds that add the run, unless the user sets `large_values.share`.
 const DEFAULT_SHARE: f64 = 0.125;
@@ -36,14 +33,14 @@ impl Options {
         subject: &Subject,
         timed: &Config,
     ) -> Result<Option<(Config, Json)>, ConfigError> {
-        let Some(scale) = (subject.table().large_values)() else { return Ok(None) };
+        let Some(scale) = (subject.large_values)() else { return Ok(None) };
 
         // A user who chooses faults, a scenario or settings gets this run only by asking for it.
         let is_default_sweep = self.overrides.scenario.is_none()
             && self.overrides.set.is_empty()
             && subject.faults.iter().all(|fault| self.faults.contains(fault));
         let default_share = if is_default_sweep { DEFAULT_SHARE } else { 0.0 };
-        if !is_in_share(timed.seed, timed.extra().large_values_share.unwrap_or(default_share)) {
+        if !is_in_share(timed.seed, timed.sweep.large_values_share.unwrap_or(default_share)) {
             return Ok(None);
         }
 
@@ -58,7 +55,7 @@ impl Options {
     pub(super) fn large_values_note(&self, subject: &Subject) -> Option<String> {
         let is_asked_for = self.overrides.set.iter().any(|(name, _)| name.starts_with(LARGE_VALUES_PREFIX));
         let note = "no run has large values, because the algorithm has no `Promise::with_large_values`";
-        (is_asked_for && (subject.table().large_values)().is_none()).then(|| note.to_owned())
+        (is_asked_for && (subject.large_values)().is_none()).then(|| note.to_owned())
     }
 }
 
@@ -88,7 +85,7 @@ fn draw_run(
     // The largest value takes `transfer` on a slow link. Smaller ones share a message, and the smallest are
     // shorter than a piece. It takes more clients to fill a link with those.
     let mut pick = |among: &[u32]| draws.pick(among).copied().unwrap_or(1);
-    let nodes = pick(&[3, 3, 4, 5]).max(subject.least_nodes);
+    let nodes = pick(&[3, 3, 4, 5]).max(subject.min_nodes);
     let fraction = pick(&[1, 1, 1, 1, 4, 20]);
     let clients = if fraction > 4 { 40 } else { pick(&[4, 12, 12]) };
     let transfer = scale.slowest / pick(&[1, 1, 2, 4]);
@@ -117,11 +114,11 @@ fn draw_run(
         clients,
         operations: WRITES.into(),
         safety,
-        liveness: LivenessGoal { operations: WRITES.into(), within },
+        liveness: LivenessGoal::new(WRITES.into(), within),
         client: Client { think, try_for, give_up_after: within, ..base.client.clone() },
         ..base
     };
-    require_progress_under_load(&mut config.load);
+    config.liveness.promise = Some(LivenessPromise::UnderLoad);
 
     // A fault may last for most of the phase, so that a node misses many values.
     for fault in chosen_faults {

@@ -6,11 +6,12 @@
 use std::{collections::BTreeSet, ops::Range};
 
 use synod_simulator::Config;
+use synod_simulator::Mixed;
 
 use super::Options;
 use crate::{
     draw::{mixed_run, try_draw},
-    load::{MIXED_PREFIX, compat::asks_for_mixing},
+    load::MIXED_PREFIX,
     node_fields::{is_within, leaves},
     subject::Subject,
 };
@@ -32,8 +33,9 @@ impl Options {
         // them.
         let has_all_faults = self.overrides.scenario.is_none()
             && subject.faults.iter().all(|fault| self.faults.contains(fault));
-        let default_share = if has_all_faults || asks_for_mixing(timed) { DEFAULT_SHARE } else { 0.0 };
-        let share = timed.extra().mixed.share.unwrap_or(default_share);
+        let default_share =
+            if has_all_faults || timed.mixed != Mixed::default() { DEFAULT_SHARE } else { 0.0 };
+        let share = timed.mixed.share.unwrap_or(default_share);
         mixed_run(subject, timed, &self.faults, &self.overrides, share)
     }
 
@@ -45,7 +47,7 @@ impl Options {
     pub fn check_all_settings_vary(&self, subject: &Subject) -> Result<(), String> {
         let seeds = self.seeds.from..self.seeds.to;
         let mut unchanged = self.unchanged(subject, seeds, &|timed| self.mixed_config(subject, timed));
-        unchanged.retain(|setting| subject.table().mixing.may_differ(setting));
+        unchanged.retain(|setting| subject.mixing.may_differ(setting));
         if unchanged.is_empty() {
             return Ok(());
         }
@@ -64,12 +66,12 @@ impl Options {
 
         // No note is needed if mixed runs are off, or if the settings already give the new values.
         let (timed, _) = try_draw(subject, 0, &self.faults, &self.overrides).ok()?;
-        let mixing_is_on = timed.extra().mixed.share.is_some_and(|share| share > 0.0);
-        if !mixing_is_on || timed.new_values().next().is_some() {
+        let mixing_is_on = timed.mixed.share.is_some_and(|share| share > 0.0);
+        if !mixing_is_on || !timed.mixed.new_values.is_empty() {
             return None;
         }
 
-        if (subject.table().mixing.declared)().free().next().is_none() {
+        if (subject.mixing.declared)().free().next().is_none() {
             return Some(
                 "there are no mixed runs, because `Simulated::deployment` declares no free setting"
                     .to_owned(),
@@ -98,13 +100,13 @@ impl Options {
             };
             all.extend(leaves(&node_settings).into_iter().map(|(setting, _)| setting));
             let run = mixed(&timed).unwrap_or(timed);
-            if run.is_mixed() {
-                changed.extend(run.new_values().map(|(setting, _)| setting.to_owned()));
+            if run.mixed.is_on() {
+                changed.extend(run.mixed.new_values.keys().cloned());
             }
         }
 
         // A setting also counts as changed if a structure that contains it has changed.
-        let declared = (subject.table().mixing.declared)();
+        let declared = (subject.mixing.declared)();
         all.retain(|setting| {
             declared.may_change(setting) == Some(true)
                 && !changed.iter().any(|outer| is_within(setting, outer))

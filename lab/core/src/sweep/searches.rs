@@ -2,13 +2,9 @@
 //!
 //! A guided search is a long untimed exploration that continues from rare states. Its counts go into the
 //! sweep's report, the `Tally`. Late states are those that it found in the last quarter of its budget.
-use std::{
-    cell::Cell,
-    rc::Rc,
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
 };
 
 use serde_json::{Map, Value};
@@ -18,7 +14,7 @@ use synod_simulator::untimed::Searched as SearchCounts;
 use super::tally::Tally;
 use crate::{
     styles::{count, grouped},
-    subject::table::OwnedProgress,
+    subject::SearchProgress,
 };
 
 /// Gets a seed and the steps that its search has taken so far, on the thread that searches. It returns
@@ -51,18 +47,16 @@ pub(super) fn run_and_count(
     seed: u64,
     monitor: &SearchMonitor,
     counts: &mut Map<String, Value>,
-    untimed_runs: impl FnOnce(OwnedProgress) -> Option<Violation>,
+    untimed_runs: impl FnOnce(SearchProgress<'_>) -> Option<Violation>,
 ) -> Result<Option<Violation>, Interrupted> {
-    let latest_progress = Rc::new(Cell::new(None));
-    let progress_writer = latest_progress.clone();
-    let monitor = monitor.clone();
-    let violation = untimed_runs(Box::new(move |searched: SearchCounts| {
+    let mut latest_progress = None;
+    let violation = untimed_runs(&mut |searched: SearchCounts| {
         let may_continue = monitor(seed, searched.steps);
-        progress_writer.set(Some((searched, may_continue)));
+        latest_progress = Some((searched, may_continue));
         may_continue
-    }));
+    });
 
-    let Some((searched, may_continue)) = latest_progress.get() else { return Ok(violation) };
+    let Some((searched, may_continue)) = latest_progress else { return Ok(violation) };
     let values = [
         (SEARCHES, 1),
         (STEPS, searched.steps),

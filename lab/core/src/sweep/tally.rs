@@ -8,7 +8,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use synod_protocol::Violation;
-use synod_simulator::{Tally as GoalCounts, panic_place};
+use synod_simulator::Tally as GoalCounts;
 
 use super::plan::{Seeds, Shard};
 use crate::{styles::count, verdict::OVERLOADED};
@@ -61,22 +61,13 @@ pub struct Tally {
 const MAX_MISSING: usize = 12;
 
 /// A seed that ends in a violation.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violated {
     /// The failing seed.
     pub seed: u64,
-    /// The name of the violated property.
-    pub property: String,
-    /// A sentence that explains the violation.
-    pub story: String,
-}
-
-impl Violated {
-    /// Returns the property, and the file and line if a node panicked. Seeds with the same kind count as one
-    /// failure.
-    pub fn kind(&self) -> (&str, Option<&str>) {
-        (&self.property, panic_place(&self.story))
-    }
+    /// The violation that it ends in.
+    #[serde(flatten)]
+    pub violation: Violation,
 }
 
 /// The seeds that violate one property, at one place.
@@ -162,11 +153,11 @@ impl Tally {
     /// Counts the violations by property and place, in the order of their first seeds.
     pub fn failures(&self) -> Vec<Failure<'_>> {
         let mut failures: Vec<Failure<'_>> = Vec::new();
-        for violated in &self.violated {
-            let (property, place) = violated.kind();
+        for Violated { seed, violation } in &self.violated {
+            let (property, place) = (&*violation.property, violation.location());
             match failures.iter_mut().find(|known| (known.property, known.place) == (property, place)) {
-                Some(known) => known.seeds.push(violated.seed),
-                None => failures.push(Failure { property, place, seeds: vec![violated.seed] }),
+                Some(known) => known.seeds.push(*seed),
+                None => failures.push(Failure { property, place, seeds: vec![*seed] }),
             }
         }
         failures
@@ -198,8 +189,7 @@ impl Tally {
         }
         self.add_hash(run.trace_hash);
         if let Some(violation) = run.violation {
-            let property = violation.property.into_owned();
-            self.violated.push(Violated { seed: run.seed, property, story: violation.story });
+            self.violated.push(Violated { seed: run.seed, violation });
         }
     }
 
@@ -288,7 +278,7 @@ impl Tally {
             whole.first_seeds.clear();
         }
         whole.undecided.sort_unstable();
-        whole.violated.sort();
+        whole.violated.sort_by_key(|violated| violated.seed);
         Ok(whole)
     }
 

@@ -4,12 +4,13 @@
 //! Each seed simulates the algorithm once in virtual time. Normally it adds untimed runs,
 //! which order deliveries and timers freely. Only those can boot an old disk: one that was replaced, and
 //! comes back beside its replacement.
-use synod_simulator::{Config, Fault};
+use synod_simulator::{Config, Fault, SweepSettings};
 
 use super::Options;
 use crate::{
     byzantine,
-    load::{LARGE_VALUES_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, compat::UntimedLimits},
+    draw::OLD_DISK_SHARE,
+    load::{LARGE_VALUES_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX},
     subject::Subject,
 };
 
@@ -44,20 +45,20 @@ impl Options {
     /// Returns a note for a user who has set the share of runs with an old disk: why none boots, or that they
     /// are made although the other untimed runs are skipped.
     fn old_disk_note(&self, subject: &Subject) -> Option<String> {
-        let (name, value) = self.overrides.set.iter().rfind(|(name, _)| name == Config::OLD_DISK_SHARE)?;
+        let (name, value) = self.overrides.set.iter().rfind(|(name, _)| name == OLD_DISK_SHARE)?;
 
         // A scratch configuration parses the value, which is the share of the seeds that add a run with an
         // old disk.
         let mut parsed = Config::new(0);
         parsed.set_knob(name, value).ok()?;
-        let asks_for_old_disks = parsed.extra().old_disk_share.is_some_and(|share| share > 0.0);
+        let asks_for_old_disks = parsed.sweep.old_disk_share.is_some_and(|share| share > 0.0);
         if !asks_for_old_disks {
             return None;
         }
 
         let why_no_disk_is_lost =
             (!subject.faults.contains(&Fault::Wipe)).then_some("the algorithm tolerates no lost disk");
-        if let Some(why) = why_no_disk_is_lost.or(subject.why_only_timed()) {
+        if let Some(why) = why_no_disk_is_lost.or(subject.why_only_timed) {
             return Some(format!("no old disk boots, because {why}"));
         }
 
@@ -88,7 +89,7 @@ impl Options {
         };
         // The algorithm itself may rule untimed runs out, for example because its safety depends on its
         // timers.
-        if let Some(why) = subject.why_only_timed() {
+        if let Some(why) = subject.why_only_timed {
             Some(why.to_owned())
         } else if self.overrides.scenario.is_some() {
             Some("they cannot follow a scenario".to_owned())
@@ -106,13 +107,13 @@ impl Options {
     pub fn untimed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
         let only_old_disk = self.why_untimed_runs_are_skipped(subject).is_some();
         // Only an untimed run can boot an old disk, so that run is still made if the user has asked for it.
-        if only_old_disk && timed.extra().old_disk_share.is_none() {
+        if only_old_disk && timed.sweep.old_disk_share.is_none() {
             return None;
         }
 
         // Each untimed run draws its own number of nodes, unless the user has set one. The configuration
         // carries both restrictions.
         let keeps_size = self.overrides.set.iter().any(|(name, _)| name == "nodes");
-        Some(UntimedLimits { only_old_disk, keeps_size }.added_to(timed.clone()))
+        Some(Config { sweep: SweepSettings { only_old_disk, keeps_size, ..timed.sweep }, ..timed.clone() })
     }
 }

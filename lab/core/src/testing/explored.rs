@@ -172,22 +172,14 @@ fn search<A: Simulated>(
     };
     let limits = Limits { states: Some(max_states.max(min_states)), ..Limits::default() };
     let mut verdicts = Verdicts::default();
-    let (no_goal, threads) = ("", 1);
+    let threads = 1;
     // The model for stateright replays its paths by itself.
     let searched = if check.uses_stateright {
-        model.check_with_goal_path(no_goal, Engine::Bfs, threads, &limits, &should_continue)
+        model.check(Engine::Bfs, threads, &limits, &should_continue)
     } else {
-        invariants::check::<A, ()>(
-            model,
-            no_goal,
-            Engine::Bfs,
-            threads,
-            &limits,
-            &should_continue,
-            &mut verdicts,
-        )
+        invariants::check::<A, ()>(model, Engine::Bfs, threads, &limits, &should_continue, &mut verdicts)
     };
-    let (checked, _path_to_goal) = searched.map_err(|error| format!("{}: {error}", A::NAME))?;
+    let checked = searched.map_err(|error| format!("{}: {error}", A::NAME))?;
 
     let further = further_budget.and_then(|budget| FurtherWalks::of(budget, &coverage));
     if let Some(found) = &checked.counterexample {

@@ -26,9 +26,7 @@ use super::{
 };
 use crate::{
     Subject, context, step_log,
-    sweep::{
-        self, Options, Progress, ProgressLog, SearchMonitor, Swept, coverage::Coverage, tally::Violated,
-    },
+    sweep::{self, Options, Progress, ProgressLog, SearchMonitor, Swept, tally::Violated},
 };
 
 /// The interval between two polls for progress. The timeout counts polls instead of elapsed time, so a long
@@ -60,8 +58,7 @@ impl Progress for HeartbeatSender {
     }
 }
 
-/// Sweeps on other threads, and prints the progress of a long sweep. Returns the result of the sweep, and its
-/// coverage.
+/// Sweeps on other threads, and prints the progress of a long sweep.
 ///
 /// # Errors
 /// Returns the seed whose run hangs.
@@ -69,7 +66,7 @@ pub(super) fn sweep(
     subject: &'static Subject,
     options: Options,
     poll_interval: Duration,
-) -> Result<(Swept, Coverage), u64> {
+) -> Result<Swept, u64> {
     let (beat, beats) = mpsc::channel();
     let mut unfinished_seed = options.seeds.from;
 
@@ -85,7 +82,7 @@ pub(super) fn sweep(
         let print = move |line: &str| print_uncaptured(&format!("{prefix}: {line}"));
         let mut progress = ProgressLog::new(&mut beat, options.seeds.count(options.shard), print);
         let never_interrupted = AtomicBool::new(false);
-        sweep::sweep_with_coverage(subject, &options, &never_interrupted, &mut progress)
+        sweep::sweep(subject, &options, &never_interrupted, &mut progress)
     };
     let sweeping = thread::Builder::new()
         .name(name)

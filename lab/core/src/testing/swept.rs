@@ -24,7 +24,7 @@ use crate::{
         replay::Until,
         search,
     },
-    draw::{Overrides, draw, try_draw},
+    draw::{Overrides, draw, split_faults, try_draw},
     node_knobs,
     simulated::Simulated,
     step_log,
@@ -156,8 +156,10 @@ impl Sweep {
 
     /// Injects only these faults. Each seed uses a subset of them.
     #[must_use]
-    pub fn faults(self, faults: &[Fault]) -> Sweep {
-        Sweep { faults: Some(faults.to_vec()), ..self }
+    pub fn faults(mut self, faults: &[Fault]) -> Sweep {
+        let (drawn, settings) = split_faults(faults);
+        self.overrides.set.extend(settings);
+        Sweep { faults: Some(drawn), ..self }
     }
 
     /// Fixes any other setting, as `synod sweep --set` does. `node.batch` names the field `batch` of the
@@ -281,7 +283,7 @@ impl Sweep {
         let subject = self.subject;
         let options = Options { keep_going: self.keep_going, ..self.options(start, end)? };
         // The seeds run under a watchdog, because a handler may never return.
-        let (Swept { tally, refused: invalid_config }, coverage) =
+        let Swept { tally, coverage, refused: invalid_config } =
             match hung::sweep(subject, options.clone(), self.poll_interval) {
                 Ok(swept) => swept,
                 Err(hung_seed) => return Err(self.hang_report(hung_seed, &options)),
@@ -352,11 +354,11 @@ impl Sweep {
 
         let subject = self.subject;
         let can_lose_a_disk = |nodes: u32| {
-            let tolerance = subject.fault_tolerance(&Default::default(), nodes);
+            let tolerance = (subject.fault_tolerance)(&Default::default(), nodes);
             (1..=nodes).any(|node| tolerance_allows_wipe(&tolerance, nodes, NodeId(node)))
         };
         // A cluster with several roles may have a disk to spare only in the largest of the usual sizes.
-        let mut sizes = subject.least_nodes.max(5)..=subject.least_nodes.max(7);
+        let mut sizes = subject.min_nodes.max(5)..=subject.min_nodes.max(7);
         if options.faults.contains(&Fault::Wipe) && !sizes.any(can_lose_a_disk) {
             print_uncaptured(&format!(
                 "warning: {} has `Fault::Wipe` among its faults, but its `tolerance` needs every disk, so none was replaced",
@@ -403,7 +405,7 @@ impl Sweep {
         // why.
         let only_first_seed =
             Options { seeds: Seeds { from: first, to: first.saturating_add(1) }, ..options.clone() };
-        if let Ok((_, coverage)) = hung::sweep(self.subject, only_first_seed, self.poll_interval) {
+        if let Ok(Swept { coverage, .. }) = hung::sweep(self.subject, only_first_seed, self.poll_interval) {
             let unchecked = coverage.iter().filter(|checked| checked.not_checked > 0);
             report.extend(unchecked.map(|checked| format!("\n  {}: {}", checked.property, checked.reason())));
         }
@@ -430,7 +432,7 @@ impl Sweep {
 
     /// Shrinks, saves and reports this seed's failure.
     fn report_failure(&self, violated: &Violated, options: &Options) -> String {
-        let &Violated { seed, ref property, story: ref message } = violated;
+        let &Violated { seed, ref violation } = violated;
         // Shrinking makes thousands of runs, whose steps would flood the log.
         let _muted = step_log::mute();
         let subject = self.subject;
@@ -439,9 +441,8 @@ impl Sweep {
         }
 
         (self.print_violation)(&format!(
-            "\n{}, seed {seed}: {}: {message}\n  shrinking its counterexample",
-            self.test.name,
-            synod_protocol::Violation::heading_of(property, message)
+            "\n{}, seed {seed}: {violation}\n  shrinking its counterexample",
+            self.test.name
         ));
         let limit = Limit::start(self.shrink_time_limit, self.print_violation);
         let (config, node_settings) = self.settings_of(seed, options);
@@ -516,7 +517,8 @@ impl Sweep {
     fn settings_of(&self, seed: u64, options: &Options) -> (synod_simulator::Config, serde_json::Value) {
         let config = draw(self.subject, seed, &options.faults, &options.overrides);
         let overridden_settings = options.overrides.node(self.subject, &config).ok().flatten();
-        let node_settings = overridden_settings.unwrap_or_else(|| self.subject.random_node_settings(&config));
+        let node_settings =
+            overridden_settings.unwrap_or_else(|| (self.subject.random_node_settings)(&config));
         (config, node_settings)
     }
 
@@ -535,11 +537,10 @@ impl Sweep {
     fn check_determinism(&self, seed: u64) -> Result<(), String> {
         let _muted = step_log::mute();
         let options = self.options(seed, seed.saturating_add(1))?;
-        let Ok((Swept { tally, .. }, _)) = hung::sweep(self.subject, options.clone(), self.poll_interval)
-        else {
+        let Ok(Swept { tally, .. }) = hung::sweep(self.subject, options.clone(), self.poll_interval) else {
             return Err(self.hang_report(seed, &options));
         };
-        if tally.violated.first().is_none_or(|violated| violated.property != DETERMINISM) {
+        if tally.violated.first().is_none_or(|violated| violated.violation.property != DETERMINISM) {
             return Ok(());
         }
         let (config, node_settings) = self.settings_of(seed, &options);
@@ -557,7 +558,7 @@ impl Sweep {
                 return Err(saved.unreadable(&why));
             }
         };
-        let replay = || self.subject.replay_until(&counterexample, Until::default());
+        let replay = || (self.subject.replay)(&counterexample, Until::default());
         let replayed =
             step_log::logged(counterexample.seed, "replay", replay).map_err(|error| error.to_string())?;
 

@@ -16,7 +16,7 @@ use super::{
     FailingRun, SEARCH_KEY,
     setup::{Checks, Setup},
 };
-use crate::{simulated::Simulated, subject::table::SearchProgress};
+use crate::{simulated::Simulated, subject::SearchProgress};
 
 /// The seeds that run a search if `search.steps` is not set, as `(seed modulo 1,000, number of nodes)`. A
 /// search needs a large budget before it has rare states to continue from, so few long searches are better
@@ -35,7 +35,7 @@ const STEPS_PER_BRANCH: u64 = 100;
 pub(super) fn search<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<FailingRun<A>> {
     let default_nodes =
         DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == config.seed % 1_000).map(|(_, nodes)| *nodes);
-    let settings = config.extra();
+    let settings = config.sweep;
     // Unless `search.steps` is set, only the seeds of `DEFAULT_SEARCHES` search.
     let default_steps = if default_nodes.is_some() { DEFAULT_STEPS } else { 0 };
     let step_budget = settings.search_steps.unwrap_or(default_steps);

@@ -19,7 +19,7 @@ use synod_simulator::{
 
 use super::FailingRun;
 use crate::{
-    load::{Load, compat::UntimedLimits, take_size},
+    load::{Load, take_size},
     simulated::Simulated,
     verdict::{
         CLIENTS, UntimedChecker, algorithm_survives_wipe, is_about_time, is_liveness_failure,
@@ -124,12 +124,13 @@ impl<A: Simulated> Setup<A> {
     ) -> Self {
         // The Byzantine nodes are those of the timed run, without the parts of their plan that need a clock.
         let liars = timed_config.liars.plan.untimed();
-        let has_fixed_size = UntimedLimits::of(timed_config).keeps_size || !liars.is_empty();
+        let has_fixed_size = timed_config.sweep.keeps_size || !liars.is_empty();
         let nodes = if has_fixed_size { timed_config.nodes } else { nodes.max(A::MIN_NODES) };
 
-        // The drawn parameters may include settings of the simulator, which `workload` filters out.
-        let mut params =
-            Config { load: A::random_workload(nodes, draws), ..Config::new(timed_config.seed) }.workload();
+        // The drawn parameters may include settings of the simulator, which an untimed run has no use for.
+        let mut drawn = Config::new(timed_config.seed);
+        drawn.set_load(A::random_workload(nodes, draws));
+        let mut params = drawn.load;
         // A drawn workload may ask for a cluster size of its own.
         let size_for_workload = take_size(&mut params);
         let nodes = if has_fixed_size { nodes } else { size_for_workload.unwrap_or(nodes) };

@@ -3,7 +3,7 @@
 //! A cluster violates liveness if it then fails to answer calls (`Stuck`), and termination if it answers them
 //! but a node does not finish its earlier work (`Unsettled`).
 use synod_film::text::{truncated, without_padding};
-use synod_protocol::{Node, failure::Failure};
+use synod_protocol::{Node, Violation};
 use synod_simulator::{ClientCall, Config, LinkUsage, Liveness, Outcome};
 
 use super::{LIVENESS, TERMINATION};
@@ -11,17 +11,17 @@ use crate::simulated::Simulated;
 
 /// Returns the violation of liveness or termination, if any. `unanswered` has the calls for which clients
 /// waited in vain after the heal.
-pub(super) fn failure<A: Simulated>(
+pub(super) fn violation<A: Simulated>(
     liveness: &Liveness,
     unanswered: &[&ClientCall<A::Node>],
     link_usage: Option<LinkUsage>,
-) -> Option<Failure> {
+) -> Option<Violation> {
     let traffic = link_usage.map(|usage| format!("; {usage}")).unwrap_or_default();
-    stall_failure(liveness, &(describe_unanswered::<A>(unanswered) + &traffic))
+    stall_violation(liveness, &(describe_unanswered::<A>(unanswered) + &traffic))
 }
 
 /// Returns the failure of a cluster that made no progress. Its message ends with `details`.
-fn stall_failure(liveness: &Liveness, details: &str) -> Option<Failure> {
+fn stall_violation(liveness: &Liveness, details: &str) -> Option<Violation> {
     let (property, healed, explanation) = match liveness {
         Liveness::NotJudged | Liveness::Live { .. } | Liveness::TooFewLeft { .. } => return None,
         Liveness::Stuck { core: healed, succeeded, wanted, within } if succeeded >= wanted => (
@@ -42,7 +42,7 @@ fn stall_failure(liveness: &Liveness, details: &str) -> Option<Failure> {
             format!("up and serving requests, but {within:?} later {node} {unfinished_work}"),
         ),
     };
-    Some(Failure::stalled(property, healed, &(explanation + details)))
+    Some(Violation::stalled(property, healed, &(explanation + details)))
 }
 
 /// Returns the calls for which the clients of a stuck cluster waited in vain after the heal.
@@ -95,7 +95,7 @@ pub fn describe_liveness(liveness: &Liveness) -> String {
             all_after.as_secs_f64()
         ),
         Liveness::Stuck { .. } | Liveness::Unsettled { .. } => {
-            stall_failure(liveness, "").map(|failure| failure.into_violation().story).unwrap_or_default()
+            stall_violation(liveness, "").map(|violation| violation.message().to_owned()).unwrap_or_default()
         }
     }
 }

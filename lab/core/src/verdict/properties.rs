@@ -4,10 +4,10 @@
 //! liveness and convergence. A run stops at its first violation, and the invariants that it thereby cuts
 //! short are reported as not checked.
 use synod_protocol::{
-    ConfigOf, Effect, Node, Nodes, Observer, Place, Step, StepKind, Violation, compat,
+    ConfigOf, Effect, Node, Nodes, Observer, Place, Step, StepKind, Violation,
     verdicts::{Verdict, Verdicts},
 };
-use synod_simulator::{CONVERGENCE, Config, FinishedRun, Liveness};
+use synod_simulator::{CONVERGENCE, Config, Liveness, Outcome};
 
 use super::{LIVENESS, TERMINATION, describe_liveness, liveness::too_few_left};
 use crate::{
@@ -41,8 +41,7 @@ pub(crate) struct RunEnd<'a> {
 }
 
 impl<'a> RunEnd<'a> {
-    pub(crate) fn of<N: Node>(config: &Config, run: &'a FinishedRun<N>) -> RunEnd<'a> {
-        let outcome = &run.outcome;
+    pub(crate) fn of<N: Node>(config: &Config, outcome: &'a Outcome<N>) -> RunEnd<'a> {
         let counts = &outcome.counts;
         let end = outcome.end;
         RunEnd {
@@ -52,7 +51,7 @@ impl<'a> RunEnd<'a> {
                 .then(|| format!("the run reached its limit of steps at {end}")),
             liveness: Some(&outcome.liveness),
             has_answers: counts.ok > 0,
-            requirements: Some(&run.requirements),
+            requirements: Some(&outcome.requirements),
         }
     }
 
@@ -103,10 +102,7 @@ impl Properties {
                 Some(Judged::Broken(message)) => {
                     Verdict::Violated(message.lines().next().unwrap_or_default().into())
                 }
-                Some(Judged::Undecided(message)) => {
-                    let bare_reason = compat::parse_undecided(message);
-                    Verdict::NotChecked(bare_reason.into())
-                }
+                Some(Judged::Undecided(reason)) => Verdict::NotChecked(reason.clone()),
                 // A history without answers is trivially consistent, so it shows nothing.
                 Some(Judged::Kept(_)) if !end.has_answers => {
                     Verdict::NotChecked("no call was answered".into())

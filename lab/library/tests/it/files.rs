@@ -67,7 +67,7 @@ fn a_run_has_spans_with_the_names_of_the_library() {
     let entry = *ENTRY;
     let seed = 1;
     let config = Config { nodes: 3, operations: 5, ..Config::new(seed) };
-    let default_node_settings = entry.subject.node;
+    let default_node_settings = entry.subject.default_node_settings;
     let node_settings = default_node_settings(&config);
     let header = Header::new("library", seed, config.nodes, serde_json::Value::Null);
     // The recording has no trace file or size limit, and expects no violation.

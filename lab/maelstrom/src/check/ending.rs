@@ -71,7 +71,7 @@ pub(super) fn judge(
             // is reported there.
             let step_failure = recovery.nodes.iter().try_for_each(NodeState::verdict);
             let explanation = "Then the nodes recover, and each gets a last read.\n".into();
-            return step_failure.map_err(|violation| Violation { story: explanation, ..violation });
+            return step_failure.map_err(|violation| violation.with_message(explanation));
         }
         if !are_all_read {
             // This violation leaves the verdict open, and does not accuse the program.
@@ -79,9 +79,7 @@ pub(super) fn judge(
         }
     }
     // The first finding of the workload's checker names the violated property.
-    clients
-        .judge(steps, &history)
-        .map_err(|finding| Violation { property: finding.into(), story: explanation })
+    clients.judge(steps, &history).map_err(|finding| Violation::named(finding.into(), explanation))
 }
 
 struct Recovery<'a> {

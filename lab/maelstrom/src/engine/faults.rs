@@ -1,7 +1,7 @@
 //! Starts, kills and pauses the node programs of a Maelstrom test, as its faults begin and end.
 //!
 //! Faults may overlap, so each node counts its kills and pauses, and resumes only when the last one ends.
-use std::{mem, time::Duration};
+use std::{borrow::Cow, mem, time::Duration};
 
 use synod_lab_programs::Launch;
 use synod_protocol::{Place, StepKind, fault::FaultEvent};
@@ -141,7 +141,8 @@ impl<'a> Engine<'a> {
     /// Records the start or end of a fault, for the report and in the trace.
     fn announce(&mut self, event: FaultEvent, text: String) {
         self.run.faults.push((self.now, text.clone()));
-        let step = self.run.trace.push(self.now, Place::Network, StepKind::Fault { what: text.into() });
-        self.run.trace.fault_events.insert(step, event);
+        self.run.trace.faults_begun += usize::from(matches!(event, FaultEvent::Began(_)));
+        let step = StepKind::Fault { what: text.into(), event: Cow::Owned(event) };
+        self.run.trace.push(self.now, Place::Network, step);
     }
 }

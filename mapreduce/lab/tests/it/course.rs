@@ -83,7 +83,7 @@ fn one_job(
         nodes: 4,
         clients: 1,
         operations: 1,
-        liveness: LivenessGoal { operations: 0, within: Duration::from_secs(1) },
+        liveness: LivenessGoal::new(0, Duration::from_secs(1)),
         tolerance: MapReduce::tolerance(4),
         ..Config::new(seed)
     };

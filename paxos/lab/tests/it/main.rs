@@ -39,7 +39,7 @@ fn a_long_sweep_of_multi_paxos_reaches_every_goal() {
 #[test]
 #[ignore = "slow"]
 fn small_thresholds_take_the_paths_of_a_large_state_also_for_clients_with_deadlines() {
-    let swept = |set: &[_]| checks::run_sweep::<MultiPaxos>(12, &[Fault::Crash, Fault::Torn], set);
+    let swept = |set: &[_]| checks::run_sweep::<MultiPaxos>(12, &[Fault::Crash, Fault::Torn], set).tally;
     let deadlines = [("client.keeps_id", "true"), ("client.give_up_after", "100ms")];
     let [small, default] =
         ["1", "default"].map(|size| swept(&[&deadlines[..], &[("threshold.large_bytes", size)]].concat()));

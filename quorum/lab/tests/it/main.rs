@@ -1,7 +1,7 @@
 //! ABD registers and Dynamo under the simulator and the model checker.
 use synod_lab_checks as checks;
 use synod_lab_core::explore::{Options, checked};
-use synod_model_check::{Engine, Limits};
+use synod_model_check::Limits;
 use synod_quorum_lab::{abd::Abd, dynamo::Dynamo};
 
 mod large;
@@ -45,7 +45,7 @@ fn servers_of_dynamo_converge_although_their_trees_differ_in_depth() {
         ("mixed.n2", "new"),
         ("network.loss", "30%"),
     ];
-    assert_eq!(checks::run_sweep::<Dynamo>(8, &[], &set).violated, []);
+    assert_eq!(checks::run_sweep::<Dynamo>(8, &[], &set).tally.violated, []);
 }
 
 #[test]
@@ -65,12 +65,9 @@ fn a_write_that_a_crash_cuts_off_with_its_answer_is_not_lost() {
     for scope in ["siblings", "deleted"] {
         let options = Options {
             scope: Some(scope.to_owned()),
-            nodes: None,
             budget: Some("crashes=1".to_owned()),
-            engine: Engine::Bfs,
-            threads: 1,
             limits: Limits { states: Some(3_000), ..Limits::default() },
-            show: None,
+            ..Options::default()
         };
         let explored = checked::<Dynamo>(&options).unwrap();
         assert_eq!(explored.counterexample.map(|found| found.violation), None, "{scope}");

@@ -16,7 +16,8 @@ use synod_raft_lab::raft::{FullNode, FullRaft};
 #[test]
 #[ignore = "slow"]
 fn raft_survives_old_disks() {
-    let tally = checks::run_sweep::<FullRaft>(30, &[], &[("old_disk.share", "100%"), ("operations", "1")]);
+    let tally =
+        checks::run_sweep::<FullRaft>(30, &[], &[("old_disk.share", "100%"), ("operations", "1")]).tally;
     assert!(tally.violated.is_empty(), "{:?}", tally.violated);
 }
 

@@ -84,7 +84,7 @@ impl Observer<Rpc> for Figures {
                 self.latencies.extend(outcome.ok().map(|_| step.at - self.newest[&caller.client].1));
             }
             // A change of the run's phase is reported as a fault event too, but is not a fault.
-            _ if step.fault_event(nodes).is_some_and(|event| !matches!(*event, FaultEvent::Phase(_))) => {
+            _ if step.what.fault_event().is_some_and(|event| !matches!(*event, FaultEvent::Phase(_))) => {
                 self.last_fault = Some(step.at)
             }
             _ => {}

@@ -29,7 +29,7 @@ fn measured(text: &str, set: &str) -> impl Fn(&str) -> f64 + use<> {
         .map(|(name, value)| (name.into(), value.into()))
         .collect();
     let node = configure(&SUBJECT, &mut config, &set).expect("the settings make sense");
-    let sample = (SUBJECT.sample)(&config, &node, false).expect("the run can be made");
+    let sample = (SUBJECT.measure_run)(&config, &node, false).expect("the run can be made");
     assert_eq!(sample.ended.violation, None);
     let readings: Readings = sample.readings;
     move |column| readings.mean(column).unwrap_or(f64::INFINITY)

@@ -8,14 +8,15 @@ use std::{borrow::Cow, mem::discriminant};
 
 use synod_protocol::{
     Answer, Durable, Effect, Effects, Event, Input, Loss, Message, Node, NodeId, Observer, PacketId, Place,
-    StepKind, failure::Failure,
+    StepKind,
 };
 
 use super::{ArmedTimer, NodeHost, PendingOutput, UntimedCluster, node_index};
-use crate::assertion::{catch_node_panic, describe_input};
+use crate::assertion::{describe_input, panic_violation};
 use crate::untimed::Address;
 use crate::untimed::flights::{Content, Flight, digest};
 use crate::{Draws, Site};
+use synod_protocol_harness::panics::{Panic, catch_node_panic};
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Removes a packet from the network, and returns its metadata and its content. If the packet still waits
@@ -91,7 +92,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let view = match view {
             Ok(view) => view,
             Err(assertion) => {
-                return self.assertion_failed(id, Some(&describe_input(&self.observer, input)), &assertion);
+                return self.assertion_failed(id, Some(&describe_input(&self.observer, input)), assertion);
             }
         };
 
@@ -134,7 +135,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
         let (node, view) = match booted {
             Ok(booted) => booted,
-            Err(assertion) => return self.assertion_failed(id, None, &assertion),
+            Err(assertion) => return self.assertion_failed(id, None, assertion),
         };
         self.nodes[node_index(id)] = Some(node);
 
@@ -163,8 +164,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
-    pub(super) fn assertion_failed(&mut self, id: NodeId, input: Option<&str>, assertion: &str) {
-        self.failure.get_or_insert(Failure::panic(id, Some(self.now), input, assertion));
+    pub(super) fn assertion_failed(&mut self, id: NodeId, input: Option<&str>, panic: Panic) {
+        self.failure.get_or_insert(panic_violation(id, self.now, input, panic));
     }
 
     /// Carries out the effects of the step whose number is `cause`.

@@ -6,14 +6,15 @@
 //! before each later delivery, the cluster asks the receiver whether it rejects messages from the sender's
 //! disk ([`Node::fences`]). A node's disks are numbered from 0.
 use synod_protocol::{
-    DiskId, Input, Node, NodeId, Observer, Place, StepKind, compat,
-    fault::{FaultEvent, FaultKind, InjectedFault},
+    DiskId, Input, Node, NodeId, Observer, Place, StepKind,
+    fault::{Fault, FaultEvent, InjectedFault},
     liars::Liars,
 };
 
 use super::{UntimedCluster, node_index};
-use crate::assertion::{catch_node_panic, describe_input};
+use crate::assertion::describe_input;
 use crate::untimed::flights::Link;
+use synod_protocol_harness::panics::catch_node_panic;
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Returns the number of processes, not counting that of an old disk.
@@ -42,9 +43,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.nodes.push(None);
         self.hosts.push(old_machine);
 
-        let event = FaultEvent::Began(InjectedFault::new(FaultKind::OldDisk, &[id]));
-        let what = StepKind::Fault { what: compat::fault_text(&event).into() };
-        self.emit_with(Place::Network, what, Some(&event));
+        let event = FaultEvent::Began(InjectedFault::new(Fault::OldDisk, &[id]));
+        self.emit(Place::Network, StepKind::fault(event));
     }
 
     /// Tags the message that was just sent with its sender's disk, because that disk may be replaced before
@@ -66,11 +66,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         // The receiver sees the old process under the id of its node.
         let from = if self.nodes().old_disk() == Some(*from) { id } else { *from };
         // A panic in the algorithm's code is caught, and reported as a violation.
-        catch_node_panic(|| node.fences(from, DiskId::new(disk_number), message)).unwrap_or_else(
-            |panic_message| {
-                self.assertion_failed(to, Some(&describe_input(&self.observer, input)), &panic_message);
-                true
-            },
-        )
+        catch_node_panic(|| node.fences(from, DiskId::new(disk_number), message)).unwrap_or_else(|panic| {
+            self.assertion_failed(to, Some(&describe_input(&self.observer, input)), panic);
+            true
+        })
     }
 }

@@ -2,10 +2,10 @@
 //! writes.
 use insta::assert_snapshot;
 use serde_json::json;
-use synod::{
+use synod::simulator::{Config, Site, deviations::Draw};
+use synod_lab::{
     Counterexample, Subject,
     counterexample::{Schedule, actions::Line, no_violation, replay::Until},
-    simulator::{Config, Site, deviations::Draw},
 };
 
 use super::{Do::*, *};

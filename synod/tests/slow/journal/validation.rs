@@ -5,9 +5,10 @@ use std::{cell::RefCell, path::Path};
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use synod::{
-    conform::{Conforms, NodeStep, actions::Actions},
+    conform::{Conforms, NodeStep},
     simulator::untimed::UntimedCluster,
 };
+use synod_lab::conform::actions::Actions;
 use synod_tla::{Followed, SpecDir, follow_with_details};
 
 use super::{Do::*, *};

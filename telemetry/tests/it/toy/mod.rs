@@ -17,8 +17,13 @@ const fn ms(millis: u64) -> Duration {
 pub(crate) fn fault_free(seed: u64, seconds: u64) -> Config {
     // A client pauses between calls (`think`), and after a redirect that names no node (`back_off`). One
     // attempt (`try_for`) may take as long as the whole call (`give_up_after`), so a timeout ends the call.
-    let client =
-        Client { think: ms(30)..ms(31), try_for: ms(700), back_off: ms(20)..ms(21), give_up_after: ms(700) };
+    let client = Client {
+        think: ms(30)..ms(31),
+        try_for: ms(700),
+        back_off: ms(20)..ms(21),
+        give_up_after: ms(700),
+        ..Config::new(0).client
+    };
     let mut config = Config { nodes: 3, clients: 2, client, safety: ms(1000 * seconds), ..Config::new(seed) };
     // Requiring no successful calls after the faults turns the liveness phase off.
     config.liveness.operations = 0;

@@ -8,7 +8,7 @@ use crate::{report, stdout, synod, write_file};
 #[ignore = "slow"]
 fn each_algorithm_says_of_every_setting_whether_it_may_change() {
     for entry in synod_lab::ALGORITHMS {
-        let config = (entry.real.node)((entry.usual)().nodes);
+        let config = (entry.real.node)((entry.run_defaults)().nodes);
         let declared = (entry.real.unbooted)(&config, None).settings();
         for name in config.as_object().expect("settings have names").keys() {
             assert!(declared.may_change(name).is_some(), "{} does not classify `{name}`", entry.name());

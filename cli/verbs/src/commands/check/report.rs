@@ -45,7 +45,11 @@ impl Report {
 
     /// Returns the bounds, followed by the properties that could not be checked.
     fn bounds(&self) -> String {
-        synod_protocol::compat::bounds_text(&self.exploration.bounds, &self.exploration.unchecked)
+        let mut text = self.exploration.bounds.clone();
+        for (property, reason) in &self.exploration.unchecked {
+            text += &format!("; not checked: {property}, because {reason}");
+        }
+        text
     }
 
     fn is_exhausted(&self) -> bool {
@@ -63,8 +67,9 @@ impl Report {
 
     /// Returns the properties of the algorithm's runs that this scope leaves out.
     fn left_to_sweeps(&self, subject: &Subject) -> Vec<&'static str> {
-        let node = (subject.node)(&Config { nodes: self.exploration.nodes, ..Config::new(0) });
-        let all = (subject.properties)(&node);
+        let node =
+            (subject.default_node_settings)(&Config { nodes: self.exploration.nodes, ..Config::new(0) });
+        let all = (subject.property_names)(&node);
         let verdicts = self.exploration.verdicts();
         all.into_iter().chain([LIVENESS]).filter(|name| verdicts.get(name).is_none()).collect()
     }
@@ -195,13 +200,9 @@ impl Report {
 
     fn describe_violation(&self, subject: &Subject, found: &Found, lines: &mut Vec<String>) {
         let Found { counterexample, depth, can_be_replayed } = found;
-        let property = &counterexample.violation.property;
         let message = counterexample.violation.message();
         let actions = count(counterexample.actions().len() as u64, "action");
-        lines.push(format!(
-            "{BAD}✗ {}{BAD:#}: {message}",
-            synod_protocol::Violation::heading_of(property, message)
-        ));
+        lines.push(format!("{BAD}✗ {}{BAD:#}: {message}", counterexample.violation.heading()));
         lines.push(format!("  {actions}; the checker found it at depth {depth}"));
         lines.push(match self.larger_budget_of_violation() {
             Some(budget) => format!("  found by a walk beyond these bounds, with the budget {budget}"),

@@ -6,6 +6,7 @@ use anyhow::anyhow;
 use serde_json::Value as Json;
 use synod_lab_core::{
     Entry, RunDefaults, commands,
+    draw::OLD_DISK_SHARE,
     draw::{Overrides, try_draw},
     node_knobs,
     settings::{self, Settings},
@@ -58,20 +59,19 @@ impl Options {
         let flags = values.iter().flatten().count();
         let set =
             FLAGS.iter().zip(values).filter_map(|((name, _), value)| Some(((*name).to_owned(), value?)));
-        let fault_settings = args.faults.iter().flat_map(|faults| faults.settings.clone());
         let explicit = args.set.iter().map(|setting| setting.0.clone());
-        let set = node_knobs::with_corrected_names(
-            &entry.subject,
-            set.chain(args.liars.knobs()).chain(fault_settings).chain(explicit),
-        );
-        if set.iter().any(|(name, _)| name == Config::OLD_DISK_SHARE) {
+        let set =
+            node_knobs::with_corrected_names(&entry.subject, set.chain(args.liars.knobs()).chain(explicit));
+
+        let faults = args.faults.clone().map(|faults| faults.0);
+        let lists_old_disks = faults.iter().flatten().any(|fault| *fault == Fault::OldDisk);
+        if lists_old_disks || set.iter().any(|(name, _)| name == OLD_DISK_SHARE) {
             let name = entry.name();
             return Err(Failure::usage(anyhow!(
                 "a timed run has no old disks; use `sweep {name} --faults old-disk`"
             )));
         }
 
-        let faults = args.faults.clone().map(|faults| faults.classes);
         Ok(Options { entry, seed, faults, swarm: args.swarm, lecture, scenario, set, flags })
     }
 
@@ -114,7 +114,7 @@ impl Options {
     /// number of nodes. With others, the defaults are the common ones, a minute of faults, but the cluster
     /// does not shrink.
     fn defaults(&self, set: &[Override]) -> RunDefaults {
-        let own = (self.entry.usual)();
+        let own = (self.entry.run_defaults)();
         let common = RunDefaults::default();
         let nodes = set.iter().rfind(|(name, _)| name == "nodes").map(|(_, nodes)| nodes.trim().parse());
         let is_own =
@@ -135,7 +135,7 @@ impl Options {
         let name = self.entry.name();
         let nodes = config.nodes;
         let is_given = |wanted: &str| self.set.iter().any(|(name, _)| name == wanted);
-        let tolerance = (subject.tolerance)(&config.workload(), nodes);
+        let tolerance = (subject.fault_tolerance)(&config.load, nodes);
 
         // Without `needed`, the algorithm needs a majority, and an even number of nodes tolerates no more
         // crashes than one node fewer.

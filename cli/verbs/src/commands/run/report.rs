@@ -77,15 +77,13 @@ impl Report {
     /// Returns the run in a line: `raft, seed 7: 5 nodes, 8 clients, all faults`.
     fn headline(&self) -> String {
         let Config { seed, nodes, clients, .. } = self.config;
-        let faults = self.config.fault_kinds();
+        let faults = self.config.faults();
         let names = || faults.iter().map(|fault| fault.name()).collect::<Vec<_>>().join(", ");
         let fault_text = match &self.config.scenario {
             Some(scenario) if scenario.name.is_empty() => "a scenario".to_owned(),
             Some(scenario) => format!("the scenario \"{}\"", scenario.name),
             None if faults.is_empty() => "no faults".to_owned(),
-            None if Fault::DEFAULT.iter().all(|fault| faults.contains(&fault.kind())) => {
-                "all faults".to_owned()
-            }
+            None if Fault::DEFAULT.iter().all(|fault| faults.contains(fault)) => "all faults".to_owned(),
             None if faults.len() > 6 => format!("{} classes of faults", faults.len()),
             None => names(),
         };
@@ -130,10 +128,10 @@ impl Report {
         for line in self.run.summary_line.lines() {
             self.write_line(out, line)?;
         }
-        if let Some(outage) = self.run.longest_outage() {
+        if let Some(outage) = self.run.longest_outage.as_ref() {
             writeln!(out, "longest outage: {outage}")?;
         }
-        if let Some(usage) = self.run.link_usage() {
+        if let Some(usage) = self.run.link_usage {
             writeln!(out, "busiest link: {usage}")?;
         }
 
@@ -304,7 +302,7 @@ impl Report {
                 _ => "inconclusive",
             },
             "verdicts": verdicts,
-            "properties": self.run.verdicts(),
+            "properties": &self.run.verdicts,
             "messages": {
                 "sent": counts.sent,
                 "delivered": counts.delivered,
@@ -315,8 +313,8 @@ impl Report {
             },
             "operations": { "ok": counts.ok, "failed": counts.failed, "unknown": counts.unknown },
             "waits": self.run.waits,
-            "longest_outage": self.run.longest_outage(),
-            "busiest_link": self.run.link_usage(),
+            "longest_outage": self.run.longest_outage.as_ref(),
+            "busiest_link": self.run.link_usage,
             "overloaded": self.run.liveness.is_overloaded(&self.config.liveness),
             "counts": counts,
             "sometimes": self.run.sometimes,

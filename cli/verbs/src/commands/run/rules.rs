@@ -1,7 +1,7 @@
 //! Describes the rules of a scenario.
 use std::{ops::Range, time::Duration};
 
-use synod_simulator::{Action, Config, Moment, Rule, When, Who};
+use synod_simulator::{Action, Config, Moment, Rule, Target, When, Who};
 
 /// Returns a line for each rule: `at 0ns: partition (one) for n5, 700ms to 900ms long`.
 pub(super) fn describe(config: &Config) -> impl Iterator<Item = String> {
@@ -17,8 +17,11 @@ fn rule(Rule { when, pick }: &Rule, number: usize, config: &Config) -> String {
             format!("when {predicate}, and again after {}", span(pause))
         }
     };
-    let pick: Vec<String> =
-        pick.iter().zip(1..).map(|(it, nth)| action(it, config.target_text(number, nth))).collect();
+    let pick: Vec<String> = pick
+        .iter()
+        .zip(1..)
+        .map(|(it, nth)| action(it, config.nemesis.targets.get(&(number, nth))))
+        .collect();
     format!("{when}: {}", pick.join(", or "))
 }
 
@@ -30,7 +33,7 @@ fn at(moment: Moment) -> String {
 }
 
 /// `target` replaces `who` if the action names a follower, a set of nodes or a link.
-fn action(Action { does, who, lasts, shape, kind }: &Action, target: Option<&str>) -> String {
+fn action(Action { does, who, lasts, shape, kind }: &Action, target: Option<&Target>) -> String {
     let who = match who {
         Who::Any => "anybody".to_owned(),
         Who::Favourite => "the leader".to_owned(),
@@ -40,7 +43,7 @@ fn action(Action { does, who, lasts, shape, kind }: &Action, target: Option<&str
         Who::All => "all".to_owned(),
         Who::Node(node) => node.to_string(),
     };
-    let who = target.unwrap_or(&who);
+    let who = target.map_or(who, Target::to_string);
     let shape = shape.map(|shape| format!(" ({})", shape.name())).unwrap_or_default();
     let kind = kind.as_ref().map(|kind| format!(" of {kind}")).unwrap_or_default();
     format!("{does}{shape}{kind} for {who}, {} long", span(lasts))

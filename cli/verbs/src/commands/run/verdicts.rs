@@ -5,6 +5,7 @@ use synod_lab_core::{
     run::Run,
     verdict::{CONFIRMED_READS, LIVENESS, TERMINATION},
 };
+use synod_protocol::Violation;
 use synod_simulator::{AVAILABILITY, CONVERGENCE, STABLE_LEADER};
 
 /// The verdict on a group of properties.
@@ -22,7 +23,7 @@ const NEXT_LINE: &str = "\n                   ";
 /// Returns the lines on the invariants, on liveness, on convergence if the algorithm has that property, and
 /// on the promise to clients.
 pub(super) fn lines(run: &Run) -> Vec<Line> {
-    let verdicts = run.verdicts();
+    let verdicts = &run.verdicts;
     let line = |name, property, when_it_holds: &str| {
         let (holds, why) = match verdicts.get(property)? {
             Verdict::Holds => (Some(true), when_it_holds.to_owned()),
@@ -40,7 +41,9 @@ pub(super) fn lines(run: &Run) -> Vec<Line> {
     };
     let promise = match &run.promise {
         (name, Judged::Broken(message)) => Some(Line { name, holds: Some(false), why: message.clone() }),
-        (name, Judged::Undecided(why)) => Some(Line { name, holds: None, why: why.clone() }),
+        (name, Judged::Undecided(why)) => {
+            Some(Line { name, holds: None, why: format!("not decided: {why}") })
+        }
         (name, Judged::Kept(how)) if promises_nothing(run) => {
             Some(Line { name, holds: Some(true), why: how.clone() })
         }
@@ -62,7 +65,7 @@ pub(super) fn lines(run: &Run) -> Vec<Line> {
         [LIVENESS, TERMINATION, CONVERGENCE, AVAILABILITY, STABLE_LEADER, run.property].contains(&name)
             || name == CONFIRMED_READS && reads.is_some()
     };
-    let invariants = of_invariants(&verdicts.only(&|name| !has_own_line(name)));
+    let invariants = of_invariants(&verdicts.only(&|name| !has_own_line(name)), run.violation.as_ref());
     [Some(invariants), liveness, convergence, availability, leader, promise, reads]
         .into_iter()
         .flatten()
@@ -74,13 +77,8 @@ pub(super) fn promises_nothing(run: &Run) -> bool {
     matches!(run.history, History::Nothing(_))
 }
 
-fn of_invariants(verdicts: &Verdicts) -> Line {
-    let violated = verdicts.iter().find_map(|(name, verdict)| match verdict {
-        Verdict::Violated(message) => {
-            Some(format!("{}: {message}", synod_protocol::Violation::heading_of(name, message)))
-        }
-        _ => None,
-    });
+fn of_invariants(verdicts: &Verdicts, violation: Option<&Violation>) -> Line {
+    let violated = violation.filter(|it| verdicts.get(&it.property).is_some()).map(Violation::to_string);
     let holding = verdicts.holding();
     let skipped = verdicts.not_checked();
 

@@ -18,15 +18,12 @@ pub(super) fn add_to(spans: &mut Spans, run: &Run) -> Option<TraceId> {
         (None, Judged::Broken(message)) => Violation::new(run.property, message),
         (None, _) if run.liveness.is_stuck() => {
             calls = last_unanswered_calls(spans);
-            let verdicts = run.verdicts();
+            let verdicts = &run.verdicts;
             let property = verdicts
                 .iter()
                 .find(|(_, verdict)| matches!(verdict, Verdict::Violated(_)))
                 .map(|(name, _)| name);
-            Violation {
-                property: property.unwrap_or(LIVENESS).to_owned().into(),
-                story: run.after_the_heal.clone(),
-            }
+            Violation::named(property.unwrap_or(LIVENESS).to_owned().into(), run.after_the_heal.clone())
         }
         (None, _) => return None,
     };

@@ -24,7 +24,7 @@ pub(super) fn is_allowed(config: &Config, faults: &[Fault], overrides: &Override
                 .iter()
                 .any(|prefix| name.starts_with(prefix))
     };
-    let has_planned_switch = |id: u32| !config.mixed_boots(NodeId(id)).is_empty();
+    let has_planned_switch = |id: u32| !config.mixed.boots(NodeId(id)).is_empty();
     faults.contains(&Fault::Crash)
         && faults.contains(&Fault::Partition)
         && overrides.scenario.is_none()
@@ -46,7 +46,7 @@ pub(super) fn run(
     let nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
     let has_new_settings_by_boot = [starts_with_new_settings, !starts_with_new_settings];
     for id in &nodes {
-        config.set_mixed_boots(*id, &has_new_settings_by_boot);
+        config.mixed.set_boots(*id, &has_new_settings_by_boot);
     }
 
     // Some runs are stretched, for algorithms whose timeouts are seconds.

@@ -38,7 +38,7 @@ fn marks_remove_the_anomalies() {
     let anomalies = |marks| {
         let set =
             [("node.marks", marks), ("clients", "8"), ("operations", "100"), ("client.think", "0ms..0ms")];
-        let tally = checks::run_sweep::<Saga>(4, &[], &set);
+        let tally = checks::run_sweep::<Saga>(4, &[], &set).tally;
         assert_eq!(tally.violated, []);
         let names = tally.sometimes.reached().filter_map(|(name, _)| name.strip_prefix("anomaly_"));
         names.map(str::to_owned).collect::<Vec<_>>()
@@ -50,7 +50,7 @@ fn marks_remove_the_anomalies() {
 
 #[test]
 fn marks_isolate_under_faults() {
-    let tally = checks::run_sweep::<Saga>(20, Saga::FAULTS, &[("node.marks", "all")]);
+    let tally = checks::run_sweep::<Saga>(20, Saga::FAULTS, &[("node.marks", "all")]).tally;
     assert_eq!(tally.violated, []);
     let has = |prefix: &str| tally.sometimes.reached().any(|(name, _)| name.starts_with(prefix));
     assert!(has("mark"), "no mark has refused a step");

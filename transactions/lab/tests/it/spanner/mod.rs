@@ -66,7 +66,7 @@ fn a_typed_request_reads_as_it_is_displayed() {
 #[test]
 fn a_sweep_with_hybrid_clocks_checks_for_stale_reads() {
     let faults = <Spanner as synod_lab_core::Simulated>::FAULTS;
-    let (_, coverage) = checks::run_sweep_with_coverage::<Spanner>(3, faults, &[("node.clock", "hybrid")]);
+    let coverage = checks::run_sweep::<Spanner>(3, faults, &[("node.clock", "hybrid")]).coverage;
     assert!(coverage.iter().any(|it| it.property == "No Stale Reads" && it.holds == 3), "{coverage:?}");
 }
 

@@ -4,7 +4,7 @@
 //! Each pass takes the indices of a run's actions, and returns a subset with which the run still fails.
 
 /// Replays a subset of a failing run's actions, which is given by their indices.
-pub(crate) trait Trial {
+pub trait Trial {
     /// Runs these actions. If the run fails, returns those that were executed, so that skipped ones are
     /// removed too.
     fn fails(&mut self, list: &[u32]) -> Option<Vec<u32>>;
@@ -23,7 +23,7 @@ impl<F: FnMut(&[u32]) -> Option<Vec<u32>>> Trial for F {
 
 /// Returns the shortest suffix of the list that fails by itself, among those of 16, 32, 64, … actions. Trying
 /// them all costs as much as two whole runs, and often removes a long healthy beginning.
-pub(crate) fn shortest_suffix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
+pub fn shortest_suffix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     let mut length = 16;
     while length < list.len() {
         if let Some(executed) = trial.fails(&list[list.len() - length..]) {
@@ -36,7 +36,7 @@ pub(crate) fn shortest_suffix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32>
 
 /// Returns the shortest prefix that fails, by bisection. This is for violations of the clients' history,
 /// which a longer list cannot repair.
-pub(crate) fn shortest_prefix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
+pub fn shortest_prefix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     let mut passing_length = 0;
     let mut failing_length = list.len();
     let mut best = list.clone();
@@ -51,7 +51,7 @@ pub(crate) fn shortest_prefix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32>
 }
 
 /// Removes pieces, halves first, until no single action can be removed.
-pub(crate) fn remove_chunks(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
+pub fn remove_chunks(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     let mut size = (list.len() / 2).max(1);
     loop {
         let before = list.len();
@@ -76,7 +76,7 @@ pub(crate) fn remove_chunks(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u3
 }
 
 /// Removes two actions at a time: a crash and its boot, say.
-pub(crate) fn remove_pairs(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
+pub fn remove_pairs(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     'again: loop {
         for first in 0..list.len() {
             if trial.is_budget_spent() {
@@ -97,7 +97,7 @@ pub(crate) fn remove_pairs(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+mod tests {
     use super::*;
 
     /// Returns a trial that fails if the list contains `needed` as a subsequence.
@@ -118,9 +118,9 @@ pub(super) mod tests {
     }
 
     /// Allows this many tries, and counts those that come too late.
-    pub(in crate::untimed) struct BudgetedTrial {
-        pub(in crate::untimed) budget: usize,
-        pub(in crate::untimed) tries_over_budget: usize,
+    struct BudgetedTrial {
+        budget: usize,
+        tries_over_budget: usize,
     }
 
     impl Trial for BudgetedTrial {

@@ -1,7 +1,6 @@
 //! How the `round` of a message of Raft or Multi-Paxos also asks for a lease, or grants one.
 //!
-//! Their message types are released, and cannot gain a field. So the high bits of the round hold the terms of
-//! the lease:
+//! On the wire and in traces, the high bits of the round hold the terms of the lease:
 //!
 //! ```text
 //!   2 bits   20 bits                     42 bits
@@ -14,7 +13,7 @@
 //! not know it asks for nothing, and gets its plain number back.
 use core::time::Duration;
 
-use crate::round::{Round, Terms};
+use super::{Round, Terms};
 
 const NUMBER_BITS: u32 = 42;
 const VALUE_BITS: u32 = 20;

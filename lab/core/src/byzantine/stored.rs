@@ -1,6 +1,6 @@
 //! Stores a counterexample's `Liars`, the plan that says which nodes are Byzantine and how they misbehave.
 //!
-//! Neither the released `Counterexample` nor a replay file has a field for the plan. So the JSON of the
+//! A replay file has no key for the plan. So the JSON of the
 //! nodes' settings, in `Counterexample::node`, is wrapped as `{"$liars": plan, "$node": settings}`. Without
 //! Byzantine nodes, the settings stay bare.
 use serde_json::{Value as Json, json};

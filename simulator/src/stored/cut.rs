@@ -1,31 +1,10 @@
-//! Conversions that keep the published enum [`Fault`] and stored replay files working.
-//!
-//! `Fault` is exhaustive, so newer faults exist only as a [`FaultKind`]. Both list their common faults in the
-//! same order, so they convert by index. A `Cut` is a network partition with the directed links that it cuts,
-//! and replay files store that partition as text.
+//! A [`Cut`] is a network partition with the directed links that it cuts. Replay files store the partition as
+//! text.
 use serde::{Deserialize, Serialize};
-use synod_protocol::fault::{FaultKind, Partition};
-use synod_protocol::{NodeId, compat};
+use synod_protocol::fault::Partition;
+use synod_protocol::{NodeId, stored};
 
-use crate::Fault;
 use crate::partition::Cut;
-
-impl Fault {
-    /// Returns the `FaultKind` that corresponds to this variant.
-    pub fn kind(self) -> FaultKind {
-        FaultKind::ALL[self as usize]
-    }
-
-    /// Returns the variant for a kind, if this enum has one.
-    pub fn of_kind(kind: FaultKind) -> Option<Fault> {
-        Fault::named().nth(kind as usize)
-    }
-}
-
-/// Returns the kinds that are injected at intervals, and that [`Fault`] has no variant for.
-pub(crate) fn kinds_without_variant() -> impl Iterator<Item = FaultKind> {
-    FaultKind::scheduled().filter(|kind| Fault::of_kind(*kind).is_none())
-}
 
 /// A [`Cut`] as replay files store it.
 #[derive(Serialize, Deserialize)]
@@ -40,7 +19,7 @@ impl From<Cut> for StoredCut {
     fn from(cut: Cut) -> StoredCut {
         StoredCut {
             is_one_way: cut.is_one_way(),
-            text: compat::partition_text(&cut.partition),
+            text: stored::partition_text(&cut.partition),
             links: cut.links,
         }
     }
@@ -48,7 +27,7 @@ impl From<Cut> for StoredCut {
 
 impl From<StoredCut> for Cut {
     fn from(StoredCut { links, text, is_one_way }: StoredCut) -> Cut {
-        let stored = compat::parse_partition(&text, compat::Members::default());
+        let stored = stored::parse_partition(&text, stored::Members::default());
         Cut { partition: stored.unwrap_or_else(|| guess_partition(&links, is_one_way)), links }
     }
 }

@@ -1,7 +1,7 @@
 //! Text helpers with which the HTML timeline joins the captions of events, such as "DECIDES that c2.1 is
 //! committed", into sentences.
 //!
-//! An algorithm supplies each caption as a plain string, and that public interface cannot change. So its
+//! An algorithm supplies each caption as a plain string, so its
 //! emphasis and its clauses are recovered from the text.
 
 /// Removes the capitals with which a caption stands out in a terminal.

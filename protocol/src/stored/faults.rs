@@ -3,11 +3,18 @@
 //!
 //! A twin is a second copy of a Byzantine node with the same identity. After fault injection, the liveness
 //! phase heals as many nodes as the algorithm needs, and the convergence phase heals the rest.
-use alloc::{borrow::ToOwned, format, string::String, vec::Vec};
+use alloc::{
+    borrow::{Cow, ToOwned},
+    format,
+    string::String,
+    vec::Vec,
+};
+
+use serde::{Deserialize, Deserializer};
 
 use crate::{
     NodeId,
-    fault::{ByzantineFault, FaultEvent, FaultKind, InjectedFault, Partition, Phase, names},
+    fault::{ByzantineFault, Fault, FaultEvent, InjectedFault, Partition, Phase, names},
     liars::{Change, Mutation, Split},
 };
 
@@ -24,21 +31,21 @@ const ONE_WAY: &str = "one-way cut ";
 const RING: &str = "ring of majorities ";
 
 /// The text before and after the victims of a fault. A kind that is not listed is written by its name.
-const AROUND_VICTIMS: [(FaultKind, &str, &str); 14] = [
-    (FaultKind::PowerFailure, "power failure ", ""),
-    (FaultKind::Disk, "slow disk ", ""),
-    (FaultKind::FullDisk, "full disk ", ""),
-    (FaultKind::FailedSync, "the next sync of ", " fails"),
-    (FaultKind::BitRot, "bit rot ", ""),
-    (FaultKind::LatentError, "latent sector error ", ""),
-    (FaultKind::Misdirection, "misdirected write ", ""),
-    (FaultKind::CrashLoop, "crash loop ", ""),
-    (FaultKind::Pause, "paused ", ""),
-    (FaultKind::SlowNode, "slow node ", ""),
-    (FaultKind::ClockJump, "the clock of ", " jumps"),
-    (FaultKind::ClockStrobe, "strobed clock ", ""),
-    (FaultKind::Clog, "clogged ", ""),
-    (FaultKind::Disconnect, "the connections of ", " break"),
+const AROUND_VICTIMS: [(Fault, &str, &str); 14] = [
+    (Fault::PowerFailure, "power failure ", ""),
+    (Fault::Disk, "slow disk ", ""),
+    (Fault::FullDisk, "full disk ", ""),
+    (Fault::FailedSync, "the next sync of ", " fails"),
+    (Fault::BitRot, "bit rot ", ""),
+    (Fault::LatentError, "latent sector error ", ""),
+    (Fault::Misdirection, "misdirected write ", ""),
+    (Fault::CrashLoop, "crash loop ", ""),
+    (Fault::Pause, "paused ", ""),
+    (Fault::SlowNode, "slow node ", ""),
+    (Fault::ClockJump, "the clock of ", " jumps"),
+    (Fault::ClockStrobe, "strobed clock ", ""),
+    (Fault::Clog, "clogged ", ""),
+    (Fault::Disconnect, "the connections of ", " break"),
 ];
 
 /// Encodes an event as the text of its step.
@@ -62,7 +69,7 @@ pub fn fault_text(event: &FaultEvent) -> String {
 
 fn injected_text(fault: &InjectedFault) -> String {
     if let Some(partition) = &fault.partition {
-        let prefix = if fault.kind == FaultKind::Flapping { FLAPPING } else { "" };
+        let prefix = if fault.kind == Fault::Flapping { FLAPPING } else { "" };
         return format!("{prefix}{}", partition_text(partition));
     }
 
@@ -142,6 +149,19 @@ impl Members<'_> {
     }
 }
 
+/// Reads the fields of a fault's step. Its stored form has only the text.
+pub(crate) fn read_fault_step<'de, 'a, D: Deserializer<'de>>(
+    input: D,
+) -> Result<(Cow<'a, str>, Cow<'a, FaultEvent>), D::Error> {
+    #[derive(Deserialize)]
+    struct Stored {
+        what: String,
+    }
+    let Stored { what } = Stored::deserialize(input)?;
+    let event = parse_fault(&what, Members::default());
+    Ok((Cow::Owned(what), Cow::Owned(event)))
+}
+
 /// Decodes the text of a step. A text in no known form becomes [`FaultEvent::Other`].
 pub fn parse_fault(text: &str, members: Members<'_>) -> FaultEvent {
     // `synod torture` ends its faults with the bare word.
@@ -176,7 +196,7 @@ fn parse_phase(text: &str, members: Members<'_>) -> Option<Phase> {
 
 fn parse_injected(text: &str, members: Members<'_>) -> Option<InjectedFault> {
     if let Some(partition) = text.strip_prefix(FLAPPING) {
-        return Some(InjectedFault::cutting(FaultKind::Flapping, parse_partition(partition, members)?));
+        return Some(InjectedFault::cutting(Fault::Flapping, parse_partition(partition, members)?));
     }
     if let Some(partition) = parse_partition(text, members) {
         return Some(partition.into());
@@ -185,7 +205,7 @@ fn parse_injected(text: &str, members: Members<'_>) -> Option<InjectedFault> {
     if let Some((message, victims)) =
         text.strip_prefix("no ").and_then(|rest| rest.rsplit_once(" from or to "))
     {
-        let filter = InjectedFault::new(FaultKind::Filter, &members.nodes(victims)?);
+        let filter = InjectedFault::new(Fault::Filter, &members.nodes(victims)?);
         return Some(InjectedFault { message_kind: Some(message.to_owned()), ..filter });
     }
 
@@ -201,7 +221,7 @@ fn parse_victims(text: &str, members: Members<'_>) -> Option<InjectedFault> {
         .find_map(|(kind, before, after)| Some((*kind, text.strip_prefix(before)?.strip_suffix(after)?)));
     let (kind, victims) = listed.or_else(|| {
         let (name, victims) = text.split_once(' ')?;
-        Some((FaultKind::named(name)?, victims))
+        Some((Fault::named(name)?, victims))
     })?;
     Some(InjectedFault::new(kind, &members.nodes(victims)?))
 }
