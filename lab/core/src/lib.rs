@@ -19,8 +19,6 @@ pub mod context;
 // These modules print text.
 pub mod styles;
 pub mod commands;
-#[doc(hidden)]
-pub use commands as again;
 mod excerpt;
 mod step_log;
 mod durations;

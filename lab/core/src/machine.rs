@@ -18,7 +18,7 @@ use crate::{Entry, ModelCheck, explore::Explored, readable};
 
 mod checks;
 #[doc(hidden)]
-pub use checks::{MachineChecks, check_snapshot, check_state, with_machine_properties};
+pub use checks::{MachineChecks, check_snapshot, check_state};
 mod invariants;
 #[doc(hidden)]
 pub use invariants::{ApplicationInvariants, PropertyNames};

@@ -321,8 +321,6 @@ pub(crate) fn without_down_nodes(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> b
     event
 }
 
-#[doc(hidden)]
-pub use Summary as Chronicle;
 
 #[cfg(test)]
 mod tests {

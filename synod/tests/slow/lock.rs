@@ -4,7 +4,7 @@ use std::{borrow::Cow, collections::BTreeMap, time::Duration};
 
 use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
-use synod::properties::fault::{FaultEvent, InjectedFault};
+use synod::properties::fault::{Fault, FaultEvent, InjectedFault};
 use synod::{Promise, Simulated, protocol::*, simulator::ClientCall};
 use synod_lab::{DataType, Draws, Op, Operation, Output, Subject, Tolerance, diagram::Diagram};
 

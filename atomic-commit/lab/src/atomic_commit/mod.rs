@@ -167,7 +167,3 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         )
     }
 }
-
-/// The name of [`CommitProtocol`] in version 0.1.0.
-#[doc(hidden)]
-pub use protocols::CommitProtocol as Style;

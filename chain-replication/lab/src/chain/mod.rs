@@ -40,8 +40,6 @@ mod coverage;
 mod phrases;
 mod summary;
 pub mod state_view;
-/// The released name of [`state_view`].
-pub use state_view as rows;
 mod spans;
 mod failovers;
 mod scopes;

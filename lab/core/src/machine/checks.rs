@@ -33,15 +33,6 @@ const MAX_EXTRA_COMMANDS: usize = 1_000;
 /// A message quotes this many characters of a value.
 const MAX_QUOTED: usize = 200;
 
-/// Appends the names of these checks to those of an algorithm. `N` is the length of the result. Released code
-/// may call this.
-pub const fn with_machine_properties<const N: usize>(algorithm: &[&'static str]) -> [&'static str; N] {
-    let mut all = [""; N];
-    let (first, rest) = all.split_at_mut(algorithm.len());
-    first.copy_from_slice(algorithm);
-    rest.copy_from_slice(&PROPERTIES);
-    all
-}
 
 /// Observes a cluster of the machine `M`.
 #[derive(Clone, Debug)]
