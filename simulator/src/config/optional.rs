@@ -135,13 +135,7 @@ impl Config {
     /// Replaces the parameters of the workload. A name such as `client.keeps_id` sets that setting instead,
     /// because a drawn workload may need it. [`Config::check`] reports a malformed one.
     pub fn set_load(&mut self, mut parameters: BTreeMap<String, String>) {
-        parameters.retain(|name, value| {
-            // Files of 0.1.3 and earlier have this one schedule among the parameters.
-            if name == "nemesis.power-failure" {
-                return self.set_knob(name, value).is_err();
-            }
-            self.set_optional(name, value) != Some(Ok(()))
-        });
+        parameters.retain(|name, value| self.set_optional(name, value) != Some(Ok(())));
         self.load = parameters;
     }
 }

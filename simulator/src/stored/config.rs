@@ -83,6 +83,14 @@ impl From<StoredConfig> for Config {
             ..Config::new(stored.seed)
         };
         config.set_load(stored.load);
+
+        // Files of 0.1.3 and earlier have this one schedule among the parameters.
+        const POWER_FAILURE: &str = "nemesis.power-failure";
+        if let Some(schedule) = config.load.get(POWER_FAILURE).cloned()
+            && config.set_knob(POWER_FAILURE, &schedule).is_ok()
+        {
+            config.load.remove(POWER_FAILURE);
+        }
         config
     }
 }
@@ -124,5 +132,14 @@ mod tests {
         assert_eq!(json["load"], serde_json::to_value(BTreeMap::from(settings)).unwrap());
         assert_eq!(serde_json::from_value::<Config>(json).unwrap(), config);
         assert!(config.load.is_empty());
+    }
+
+    #[test]
+    fn a_power_failure_among_the_parameters_is_scheduled() {
+        let mut json = serde_json::to_value(Config::new(1)).unwrap();
+        json["load"] = serde_json::json!({ "nemesis.power-failure": "every 2s for 1s", "keys": "3" });
+        let config: Config = serde_json::from_value(json).unwrap();
+        assert_eq!(config.faults(), [crate::Fault::PowerFailure]);
+        assert_eq!(Vec::from_iter(config.load.keys()), ["keys"]);
     }
 }
