@@ -38,7 +38,7 @@ fn three_phase_commit_with_late_messages_is_beyond_its_spec() {
 #[ignore = "slow"]
 fn the_traces_of_a_release_conform() {
     let dir = folder("conform-compat");
-    copy(&own("tests/compat"), &dir);
+    copy(&own("tests/stored"), &dir);
     for algorithm in ["raft", "paxos", "multipaxos", "2pc", "3pc", "paxos-commit", "chain", "craq"] {
         exits(&dir, &format!("conform {algorithm}.trace.jsonl"), 0);
     }

@@ -52,7 +52,7 @@ mod lecture_films;
 mod chain;
 mod raft;
 mod default_runs;
-mod compat;
+mod stored;
 mod otlp;
 mod help;
 mod man;

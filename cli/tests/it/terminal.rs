@@ -281,7 +281,7 @@ fn a_full_disk_is_no_defect_and_a_closed_pipe_no_error() {
     error: the result cannot be printed: stdout: No space left on device (os error 28)
     error: the result cannot be printed: stdout: No space left on device (os error 28)
     ");
-    let replay_file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compat/3pc-seed-2.replay.jsonl");
+    let replay_file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stored/3pc-seed-2.replay.jsonl");
     let walk = format!("replay {replay_file} --walk");
     write_file(&dir, "commands", "n\nn\nd\nq\n");
     for line in [SHORT, "--help", "man", "completions bash", &walk] {

@@ -1,7 +1,7 @@
 //! The counterexamples, sweep reports, traces and histories of version 0.1.0 stay readable, with the same
 //! results.
 //!
-//! The files are in `tests/compat`.
+//! The files are in `tests/stored`.
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
@@ -12,13 +12,13 @@ use crate::{copy, exits, folder, json_of, own, prints};
 /// Returns a folder of this test's own, with all of these files.
 fn files(test: &str) -> PathBuf {
     let dir = folder(test);
-    copy(&own("tests/compat"), &dir);
+    copy(&own("tests/stored"), &dir);
     dir
 }
 
 #[test]
 fn counterexamples_of_version_0_1_end_as_they_did() {
-    let dir = files("compat-replay");
+    let dir = files("stored-replay");
     let mut headlines = Vec::new();
     for (file, actions) in
         [("3pc-seed-2.replay.jsonl", 6), ("3pc-asynchronous-ac1-agreement.replay.jsonl", 8)]
@@ -42,7 +42,7 @@ fn counterexamples_of_version_0_1_end_as_they_did() {
 
 #[test]
 fn tallies_of_version_0_1_add_up() {
-    let dir = files("compat-merge");
+    let dir = files("stored-merge");
     let merged = prints(&dir, "sweep --merge sweep-0-of-2.json sweep-1-of-2.json", 0);
     assert_snapshot!(lines_labelled(&merged, "seeds"), @"seeds        200 of 200, 0 violated, 0 undecided");
     assert!(
@@ -58,7 +58,7 @@ fn tallies_of_version_0_1_add_up() {
 
 #[test]
 fn histories_of_version_0_1_are_judged_as_they_were() {
-    let dir = files("compat-lin");
+    let dir = files("stored-lin");
     let result = prints(&dir, "lin raft.history.jsonl 2pc.history.jsonl", 0);
     let lines: Vec<&str> = result.lines().collect();
     assert_snapshot!(lines[0], @"raft.history.jsonl: 22 operations on kv: ✓ linearizable; 22 calls: 22 succeeded (with a response), 0 failed, 0 unknown");
@@ -69,7 +69,7 @@ fn histories_of_version_0_1_are_judged_as_they_were() {
 #[test]
 #[ignore = "slow"]
 fn traces_of_version_0_1_are_read() {
-    let dir = files("compat-trace");
+    let dir = files("stored-trace");
     for name in ["raft", "paxos", "multipaxos", "2pc", "3pc", "paxos-commit", "chain", "craq", "chain-raft"] {
         let file = format!("{name}.trace.jsonl");
         let shrunk = prints(&dir, &format!("shrink {file}"), 0);
