@@ -236,6 +236,13 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
+fn gunzipped(file: &Path) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    let file = fs::File::open(file).expect("it is there");
+    std::io::copy(&mut flate2::read::GzDecoder::new(file), &mut bytes).expect("it is gzip");
+    bytes
+}
+
 /// Returns the data of a timeline, as `film/src/document.rs` describes it. The page has it as gzip in Base64.
 fn film_data(page: &str) -> String {
     let data = page.split_once("id=\"data\">").and_then(|(_, rest)| rest.split_once('<'));

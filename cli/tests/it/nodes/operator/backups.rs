@@ -14,7 +14,7 @@ use serde_json::{Value as Json, json};
 use synod_runtime::{CallError, Client, Operation, Outcome};
 
 use super::{Nodes, SLOW_FAILURE_DETECTION, TIMEOUT, has, until};
-use crate::{copy, own};
+use crate::{copy, gunzipped, own};
 
 /// Sends a JSON command to the key-value store, and returns its output. Multi-Paxos wraps both in an enum of
 /// its own.
@@ -246,4 +246,25 @@ fn single_folders_of_the_first_release_are_restored_and_a_master_is_refused() {
     new.start(&[3], "--replaced-disk 1");
     new.start(&[4], "");
     new.assert_value("colour", "blue");
+}
+
+/// The cluster had leases and a fourth member, and its log has their addresses and disks.
+#[test]
+#[ignore = "slow"]
+fn a_backup_and_a_folder_of_0_1_3_are_restored() {
+    for source in ["raft.backup", "old/n1"] {
+        let mut new = Nodes::new("from-0-1-3", "raft", 1, "");
+        copy(&own("tests/data-folders/raft-08a6510"), &new.path("old"));
+        fs::write(new.path("raft.backup"), gunzipped(&new.path("old/raft.backup.gz")))
+            .expect("it is written");
+        fs::copy(new.path("old/keys.txt"), new.path("keys.txt")).expect("it is there");
+
+        new.prints(&format!("admin restore {source}"));
+        new.start(&[1], "");
+        assert_eq!(new.keys().len(), 30);
+        let client = &mut new.client();
+        for (key, value) in new.keys() {
+            assert_eq!(command(client, "raft", named(&key, json!("get")))["value"], value, "{source}: {key}");
+        }
+    }
 }
