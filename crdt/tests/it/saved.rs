@@ -5,11 +5,11 @@ use std::{
     hash::{Hash, Hasher},
 };
 
-use serde::{Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use synod_crdt::{
-    AddWinsSet, Causal, DisableWinsFlag, EnableWinsFlag, Fugue, GCounter, LastWriterWins, MovableTree,
-    MultiValueRegister, ObservedRemoveMap, PnCounter, RemoveWinsSet, Rga, TwoPhaseSet, board::Board,
-    replica::Document,
+    AddWinsSet, Causal, DisableWinsFlag, DotCounter, DotSequence, EnableWinsFlag, Fugue, GCounter, LastWrite,
+    LastWriterWins, MovableTree, MultiValueRegister, ObservedRemoveMap, PnCounter, RemoveWinsSet, Rga,
+    TwoPhaseSet, board::Board, dot_store, replica::Document,
 };
 use synod_protocol::Digest;
 use synod_protocol_codec as codec;
@@ -49,6 +49,25 @@ fn each_type_opens_as_it_was_saved() {
     assert_eq!(open::<MovableTree<char, u8>>("MovableTree").parent(&'a'), Some((&'b', &3)));
     let seen = open::<Board>("Board").read();
     assert_eq!((seen.votes, seen.text.as_str(), seen.topics), (3, "x", vec![(1, vec![2])]));
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Task {
+    due: LastWrite<Option<u32>>,
+    tags: AddWinsSet<String>,
+}
+dot_store!(Task { due, tags });
+
+#[test]
+fn the_values_of_a_map_open_as_they_were_saved() {
+    let texts = open::<Causal<ObservedRemoveMap<u8, DotSequence<char>>>>("Sequences in a map");
+    assert_eq!(texts.read().get(&7).expect("it has the key").iter().collect::<String>(), "axc");
+    let counters = open::<Causal<ObservedRemoveMap<u8, DotCounter>>>("Counters in a map");
+    assert_eq!(counters.read().get(&7).expect("it has the key").value(), 3);
+    let tasks = open::<Causal<ObservedRemoveMap<u64, Task>>>("Structs in a map");
+    let task = tasks.read().get(&8).expect("it has the key");
+    assert_eq!(task.due.get(), Some(&Some(31)));
+    assert!(task.tags.iter().eq(["ürgent"]));
 }
 
 /// Each line has a name, and a value in postcard and in the compact encoding of real nodes, as hexadecimal

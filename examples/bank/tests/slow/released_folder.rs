@@ -1,7 +1,12 @@
 //! `tests/ledger` is a data folder of the release 7f5fd1e, whose log identifies fields and variants by
-//! position. It opens, and after that the types may change.
-use std::{fs, path::Path};
+//! position. It opens, and after that the types may change. `tests/bank` is a folder of 0.1.2, whose log
+//! identifies them by name.
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
+use bank::{Bank, Command, Receipt};
 use synod::{
     machine::{Config, EmbeddedNode, Raft, Workload},
     prelude::*,
@@ -76,15 +81,32 @@ ledger!(second, { Statement, Freeze(String), Pay { to: String, from: String, cen
     frozen: BTreeSet<String>,
 });
 
+/// Copies a sample to the data folder of n1, and returns the path of that.
+fn copy_sample(sample: &str, folder: &Folder) -> PathBuf {
+    let data = folder.path.join("n1");
+    fs::create_dir(&data).expect("it is made");
+    let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join(sample);
+    for file in fs::read_dir(sample).expect("it is there").flatten() {
+        fs::copy(file.path(), data.join(file.file_name())).expect("it is copied");
+    }
+    data
+}
+
+/// The folder has a snapshot, and one command after it.
+#[tokio::test]
+async fn values_that_are_stored_by_name_open() {
+    let folder = Folder::new("released", "bank-sample", 1);
+    copy_sample("tests/bank/n1", &folder);
+    let node = EmbeddedNode::<Raft<Bank>>::new(folder.config(), 1).start().await.expect("it starts");
+    let balance = folder.client::<Raft<Bank>>().await.call(Command::Balance(7)).await;
+    assert_eq!(balance, Ok(Receipt::Balance(115)));
+    node.stop().await.expect("it stops");
+}
+
 #[tokio::test]
 async fn it_is_converted_at_the_first_boot() {
     let folder = Folder::new("released", "ledger", 1);
-    let (sample, data) =
-        (Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/ledger/n1"), folder.path.join("n1"));
-    fs::create_dir(&data).expect("it is made");
-    for file in fs::read_dir(&sample).expect("it is there").flatten() {
-        fs::copy(file.path(), data.join(file.file_name())).expect("it is copied");
-    }
+    let data = copy_sample("tests/ledger/n1", &folder);
     let names = ["ann", "bo", "zoë"].map(String::from);
     let pay = |n: usize| first::Order::Pay {
         from: names[n % 3].clone(),

@@ -3,7 +3,7 @@ use std::{cell::Cell, fs, time::Duration};
 
 use insta::assert_snapshot;
 use serde_json::{Value, json};
-use synod_lab_maelstrom::{Action, Fault, Nemesis, Plan, Repeated, workloads::Name};
+use synod_lab_maelstrom::{Action, Fault, Nemesis, Plan, Repeated, Timing, workloads::Name};
 use synod_tests_child::lines_labelled;
 
 use crate::{
@@ -87,6 +87,15 @@ fn a_failure_that_does_not_repeat_is_not_shrunk() {
         }
     });
     assert!(report.repeated == Some(Repeated::No) && report.shrunk.is_none());
+}
+
+/// Release 0.1.1 wrote this file, in the format `synod.plan/2`.
+#[test]
+fn a_stored_plan_is_read_whole() {
+    let text = include_str!("broadcast.plan.json");
+    let plan = Plan::read(text, &new_test(Name::Broadcast, 3)).unwrap();
+    assert_eq!((plan.end, Plan::timing(text)), (12_000_000, Timing::Seeded));
+    assert_eq!(json!(plan.items), text.parse::<Value>().unwrap()["items"]);
 }
 
 #[test]
