@@ -52,6 +52,18 @@ fn what_the_release_left_prepared_finishes_even_after_a_wrong_address() {
     }
 }
 
+/// The coordinator of 0.1.3 wrote this log in the second form, whose names of transactions have random parts.
+#[test]
+fn a_commit_in_a_log_of_the_second_form_finishes() {
+    let (folder, (databases, txn)) = (old_log("second-form"), prepared_at_west("3460275094-2-1157253734"));
+    // East has committed before the coordinator stopped.
+    databases[0].0.borrow_mut().journal = Some(vec![txn]);
+
+    let mut coordinator = start(&folder, &databases);
+    assert_ended(&databases[1..], 2, true);
+    commit(&mut coordinator, 3);
+}
+
 #[test]
 fn an_old_name_that_the_log_has_finished_or_never_reached_stays_prepared() {
     for name in ["0-1-1", "0-4-1", "0-3-2"] {
