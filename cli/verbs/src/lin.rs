@@ -2,7 +2,6 @@
 //!
 //! A file holds single operations, which are checked for linearizability or a weaker model, or transactions,
 //! which are checked for an isolation level.
-mod compat;
 pub(crate) mod consistency;
 mod details;
 mod envelope;

@@ -34,6 +34,21 @@ pub enum HistoryError {
         /// A description of the problem.
         reason: String,
     },
+    /// An object has a field that the format does not know, and no option says to ignore it.
+    #[error(
+        "line {line}, column {column}: {reason}; if it makes no difference, pass {}; write one operation a line, like {EXAMPLE}",
+        flag("column", path, "ignore")
+    )]
+    UnknownField {
+        /// The line number.
+        line: usize,
+        /// The column, in bytes from 1.
+        column: usize,
+        /// The field, after the name of the object that has it, as in `op.ttl`.
+        path: String,
+        /// A description of the problem.
+        reason: String,
+    },
     /// A line is not valid in the chosen log format.
     #[error("line {line}: {reason}; correct it, or name the format that it is in")]
     Log {
@@ -48,6 +63,14 @@ pub enum HistoryError {
         /// The line number.
         line: usize,
         /// Says what the line lacks, and how to mend the file.
+        reason: String,
+    },
+    /// The file may be right, but an option is missing or does not fit it.
+    #[error("line {line}: {reason}")]
+    NeedsOption {
+        /// The line number.
+        line: usize,
+        /// Says what is unclear, and which option decides it.
         reason: String,
     },
     /// A time is invalid, or cannot be compared with the others.
@@ -303,7 +326,7 @@ impl HistoryError {
         let function = brief(function);
         let reason =
             format!("`{field}` of this `{function}` is {found}, which may change the verdict; {remedy}");
-        Self::NoOperation { line, reason }
+        Self::NeedsOption { line, reason }
     }
 
     /// Returns the error that asks for the meaning of a response which the operation's model does not allow.
@@ -321,7 +344,7 @@ impl HistoryError {
         if function.is_silent() {
             reason += "; if it makes no difference, pass --ignore-write-results";
         }
-        Self::NoOperation { line, reason }
+        Self::NeedsOption { line, reason }
     }
 
     /// Creates an error about the client with this name.

@@ -7,7 +7,6 @@ use synod_linearizability::{
     transactions::TransactionError,
 };
 
-use super::compat::{skippable_line, without_advice};
 use crate::{args::LinArgs, exit::Exit};
 
 /// Why a file was not checked.
@@ -77,7 +76,8 @@ fn remedy(error: &HistoryError, text: &str, options: &ReadOptions) -> String {
              calls do overlap, pass --no-clients".to_owned()
         }
         HistoryError::CallAfterGivingUp { .. } => ", or pass --no-clients".to_owned(),
-        _ => skippable_line(error).map(|line| skip_hint(text, line)).unwrap_or_default(),
+        HistoryError::NoOperation { line, .. } | HistoryError::Syntax { line, .. } | HistoryError::Time { line, .. } => skip_hint(text, *line),
+        _ => String::new(),
     }
 }
 
@@ -147,4 +147,34 @@ impl Refusal {
             _ => Exit::Usage,
         }
     }
+}
+
+/// Removes each clause of an error whose flags were all passed. The first clause describes the error, and
+/// stays.
+fn without_advice(text: &str, passed: &[String]) -> String {
+    let mut starts: Vec<usize> = ["; ", "\n", ", or "]
+        .iter()
+        .flat_map(|mark| text.match_indices(mark))
+        .map(|(start, _)| start)
+        .collect();
+    starts.push(text.len());
+    starts.sort_unstable();
+
+    let mut kept = text[..starts[0]].to_owned();
+    for bounds in starts.windows(2) {
+        let clause = &text[bounds[0]..bounds[1]];
+        let is_passed = |(start, _): (usize, &str)| {
+            let mut rests = passed.iter().filter_map(|flag| clause[start..].strip_prefix(flag.as_str()));
+            rests.any(|rest: &str| rest.is_empty() || rest.starts_with([' ', ',']))
+        };
+        let is_advice = clause.contains("--") && !clause.contains("leave");
+        if !is_advice || !clause.match_indices("--").all(is_passed) {
+            kept += clause;
+        }
+    }
+
+    if kept.len() < text.len() {
+        kept += "\n  the flags that were passed do not cure this; docs/formats.md lists the forms that a history may have";
+    }
+    kept
 }

@@ -24,7 +24,7 @@ pub(crate) fn mixed_types(line: usize, here: &dyn Display, elsewhere: &dyn Displ
         "this operation has {here}, and another {elsewhere}; pass --loose-types true if these are the same, or --loose-types false if \
          they differ"
     );
-    HistoryError::NoOperation { line, reason }
+    HistoryError::NeedsOption { line, reason }
 }
 
 /// Returns the same response if it is made of numbers that are written as texts.

@@ -59,7 +59,7 @@ pub(super) fn add_dates(header: &Header, rows: &mut [Record]) -> Result<bool, Hi
     let Some(first) = (0..24).find(is_first) else {
         let reason = "the times of day span more than 12 hours of the clock, so their order is unclear; log dates, too, or name other \
                       times with --column NAME=start --column NAME=end";
-        return Err(HistoryError::Time { line: header.line.unwrap_or(1), reason: reason.to_owned() });
+        return Err(HistoryError::NeedsOption { line: header.line.unwrap_or(1), reason: reason.to_owned() });
     };
 
     for row in rows {

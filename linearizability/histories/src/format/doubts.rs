@@ -238,7 +238,7 @@ pub(super) fn refuse_other_codes(
         brief(code),
         super::outcomes::question(code)
     );
-    Err(HistoryError::NoOperation { line: row.line, reason })
+    Err(HistoryError::NeedsOption { line: row.line, reason })
 }
 
 /// Infers whether values are written whole, are strings that appends extend, or are read as lists.
@@ -277,5 +277,5 @@ pub(super) fn refuse_doubtful_sums(rows: &[Row<'_>]) -> Result<(), HistoryError>
         brief(first.get(Column::Value).unwrap_or_default()),
         brief(first.get(Column::Op).unwrap_or_default()),
     );
-    Err(HistoryError::NoOperation { line: first.line, reason })
+    Err(HistoryError::NeedsOption { line: first.line, reason })
 }

@@ -333,7 +333,7 @@ impl Event {
         let kind = kind.word().and_then(Kind::named).ok_or_else(|| {
             let reason =
                 format!("{} is none of :invoke, :ok, :fail, :info; {}", brief(&kind), question(&kind.text()));
-            HistoryError::NoOperation { line, reason }
+            HistoryError::NeedsOption { line, reason }
         })?;
         let function = match function {
             None | Some(Edn::Nil) => None,
@@ -413,7 +413,7 @@ impl Event {
 
 pub(super) fn lacks_member(line: usize, member: &str, role: &str) -> HistoryError {
     let reason = format!("the event has no :{member}; if that has another name, pass --column NAME={role}");
-    HistoryError::NoOperation { line, reason }
+    HistoryError::NeedsOption { line, reason }
 }
 
 /// A line of the table.

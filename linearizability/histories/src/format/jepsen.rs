@@ -361,7 +361,7 @@ impl Reader {
                 other.line,
                 flag("operation", ended.name(), "get-and-set")
             );
-            Err(HistoryError::NoOperation { line: ended.line, reason })
+            Err(HistoryError::NeedsOption { line: ended.line, reason })
         })
     }
 
@@ -466,7 +466,7 @@ impl Reader {
                          if it is another operation, pass {}",
                         flag("operation", called.name(), "OPERATION")
                     );
-                    return Err(HistoryError::NoOperation { line, reason });
+                    return Err(HistoryError::NeedsOption { line, reason });
                 }
                 None => return Err(HistoryError::MissingField { line, function: name, field }),
             });

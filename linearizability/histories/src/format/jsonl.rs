@@ -17,7 +17,6 @@ use serde::{Deserialize, Deserializer};
 
 use super::{
     json::{Json, Natural, Who, array, complaint, records},
-    legend::flag,
     recorder::Clients,
     truncate::brief,
 };
@@ -258,13 +257,13 @@ impl Fields<'_> {
 }
 
 fn syntax(line: usize, error: &serde_json::Error) -> HistoryError {
-    let mut reason = complaint(error);
+    let reason = complaint(error);
     if let Some((name, expected)) =
         reason.strip_prefix("unknown field `").and_then(|rest| rest.split_once('`'))
     {
         // Serde names no path, but only `op` expects the member `f`.
         let path = if expected.contains("`f`") { format!("op.{name}") } else { name.to_owned() };
-        reason += &format!("; if it makes no difference, pass {}", flag("column", &path, "ignore"));
+        return HistoryError::UnknownField { line, column: error.column(), path, reason };
     }
     HistoryError::Syntax { line, column: error.column(), reason }
 }

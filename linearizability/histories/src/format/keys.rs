@@ -191,7 +191,7 @@ impl Columns {
         let others = if names.is_empty() { "none".to_owned() } else { brief(names.join(", ")) };
         let reason =
             format!("no operation has a `{}` to take as its key; unused columns: {others}", brief(name));
-        Err(HistoryError::NoOperation { line: 1, reason })
+        Err(HistoryError::NeedsOption { line: 1, reason })
     }
 
     /// Returns the columns that the user has not declared and that may split the history, in the order of the

@@ -165,7 +165,7 @@ fn units(
         names => format!("the columns `{}` do not say their units", names.join("` and `")),
     };
     let reason = format!("{what}; pass {flags}, or the same with _s, _us or _ns");
-    Err(HistoryError::Time { line: header.line.unwrap_or(1), reason })
+    Err(HistoryError::NeedsOption { line: header.line.unwrap_or(1), reason })
 }
 
 /// The beginnings of 2015 and 2035, in seconds since 1970.

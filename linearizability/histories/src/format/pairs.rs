@@ -70,7 +70,7 @@ pub(super) fn join(Sheet { header, records, legend, .. }: &mut Sheet) -> Result<
             let reason = format!(
                 "this return {what}; name the column that pairs calls with returns, with --column NAME=client"
             );
-            HistoryError::NoOperation { line: event.line, reason }
+            HistoryError::NeedsOption { line: event.line, reason }
         };
 
         let who = client.and_then(|index| event.get(index)).map(str::to_owned);

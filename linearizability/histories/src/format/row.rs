@@ -132,7 +132,7 @@ impl<'a> Row<'a> {
             words.join(" "),
             flag("operation", &function, "OPERATION")
         );
-        HistoryError::NoOperation { line, reason }
+        HistoryError::NeedsOption { line, reason }
     }
 
     fn check_complete(&self) -> Result<(), HistoryError> {
@@ -213,7 +213,7 @@ impl<'a> Row<'a> {
                  {status} or {ignore}",
                 function.name()
             );
-            return Err(HistoryError::NoOperation { line: self.line, reason });
+            return Err(HistoryError::NeedsOption { line: self.line, reason });
         }
         Ok(())
     }
@@ -373,7 +373,7 @@ impl<'a> Row<'a> {
         if column == Column::Value && self.header.has(column) {
             reason += "; if it writes the empty text, pass --value \"=literal\", and if it clears the key, --value \"=absent\"";
         }
-        HistoryError::NoOperation { line: self.line, reason }
+        HistoryError::NeedsOption { line: self.line, reason }
     }
 
     /// Returns when it was answered, if it was.

@@ -177,7 +177,7 @@ impl Sheet {
                 let reason = format!(
                     "the word `{word}` has no role; pass {role}, or {ignore} if it makes no difference"
                 );
-                return Err(HistoryError::NoOperation { line, reason });
+                return Err(HistoryError::NeedsOption { line, reason });
             }
 
             words.resize(count, Cell::default());
@@ -248,7 +248,7 @@ impl Sheet {
                 first.iter().map(|cell| brief(&cell.name)).take(MAX_NAMES).collect::<Vec<_>>().join(", ");
             let reason =
                 format!("--column names `{}`, which the file does not have; it has {names}", brief(name));
-            return Err(HistoryError::NoOperation { line, reason });
+            return Err(HistoryError::NeedsOption { line, reason });
         }
 
         // Any two of these give the third. With a type column, calls and returns have rows of their own.
@@ -283,7 +283,7 @@ impl Sheet {
         if questions.is_empty() {
             return Ok(());
         }
-        Err(HistoryError::NoOperation {
+        Err(HistoryError::NeedsOption {
             line,
             reason: format!("say which column has\n  {}", questions.join("\n  ")),
         })
@@ -338,7 +338,7 @@ fn choose(
             "`{one}` and `{other}` have the same role, but differ; pass {} instead, or --key for a part of the key",
             flag("column", &other, "ignore")
         );
-        return Err(HistoryError::NoOperation { line, reason });
+        return Err(HistoryError::NeedsOption { line, reason });
     }
     Ok(if loser_meaning.is_declared() { None } else { Some(loser) })
 }

@@ -97,9 +97,8 @@ impl Times {
                 return Err(bad(format!("`{}` is not a time: {reason}", brief(text))));
             }
             (None, None) if decimal(&text.replace(',', ".")).is_some() => {
-                return Err(bad(format!(
-                    "`{text}` has a comma; if a fraction follows it, pass --decimal-comma"
-                )));
+                let reason = format!("`{text}` has a comma; if a fraction follows it, pass --decimal-comma");
+                return Err(HistoryError::NeedsOption { line, reason });
             }
             (None, None) => {
                 return Err(bad(format!(

@@ -242,7 +242,7 @@ impl HistoryBuilder {
             let readings = ["absent", "literal"].map(|meaning| format!("{text}={meaning}"));
             return Err(HistoryError::DoubtfulValue { line, reason, readings });
         }
-        Err(HistoryError::NoOperation { line, reason })
+        Err(HistoryError::NeedsOption { line, reason })
     }
 
     /// Represents a missing key by a placeholder value where the model's null cannot: if a compare-and-set
@@ -268,7 +268,7 @@ impl HistoryBuilder {
         };
         if let Some(delete) = operations.iter().find(|operation| has_deleted(operation, 1)) {
             let reason = "the result of a `delete` cannot be checked in a history that compares with missing keys; pass --ignore-write-results";
-            return Err(HistoryError::NoOperation { line: delete.line as usize, reason: reason.to_owned() });
+            return Err(HistoryError::NeedsOption { line: delete.line as usize, reason: reason.to_owned() });
         }
 
         // A missing key now holds that value, so a delete becomes a write of it.

@@ -177,9 +177,9 @@ impl TransactionError {
 impl From<HistoryError> for TransactionError {
     fn from(error: HistoryError) -> Self {
         match error {
-            HistoryError::Log { line, reason } | HistoryError::NoOperation { line, reason } => {
-                TransactionError::Event { line, reason }
-            }
+            HistoryError::Log { line, reason }
+            | HistoryError::NoOperation { line, reason }
+            | HistoryError::NeedsOption { line, reason } => TransactionError::Event { line, reason },
             other => TransactionError::Event { line: 1, reason: other.to_string() },
         }
     }

@@ -100,7 +100,7 @@ impl Conventions {
         let is_lab_error = is_mit_lab && !is_defined && LAB_ERRORS.contains(&&*word);
         if !is_lab_error && !is_defined && letters(&word) == "errversion" {
             let reason = format!("the error is `{word}`, but no input has a `Version`; {}", question(&word));
-            return Err(HistoryError::NoOperation { line: call.line, reason });
+            return Err(HistoryError::NeedsOption { line: call.line, reason });
         }
 
         // An `Ok` of false may say that the key is missing, or that the call failed.
@@ -243,7 +243,7 @@ impl<'a> Members<'a> {
         let word = word.ok_or_else(|| {
             let reason =
                 format!("the input {} does not name its operation; pass --column NAME=op", brief(input));
-            HistoryError::NoOperation { line, reason }
+            HistoryError::NeedsOption { line, reason }
         })?;
         let unknown = || HistoryError::UnknownFunction { line, function: brief(word) };
         self.function = Function::named(word).ok_or_else(unknown)?;
