@@ -54,12 +54,16 @@ pub struct Rejected {
     pub conjunct: Option<String>,
     /// The state of the spec before that event: variable and value.
     pub state: Vec<(String, String)>,
+    /// The lines that a report prints below `why`. They fit on a screen.
+    pub details: Vec<String>,
 }
 
 /// Validates events against a spec such as `raft/Raft`, using its trace spec, `raft/RaftTrace`. Each event is
 /// a JSON object with at least `action` and `node`; arrays are sequences. Arrays of constants are sets.
 ///
 /// An event with a string in `breach` reports a violation itself, and is rejected with that message.
+///
+/// `on_progress` is called periodically with the number of events matched so far.
 ///
 /// # Errors
 /// There is no verdict.
@@ -68,37 +72,8 @@ pub fn follow(
     spec: &str,
     constants: &[(&str, Json)],
     events: &[Json],
-) -> Result<Followed, TlaError> {
-    follow_telling(specs, spec, constants, events, &mut |_| ())
-}
-
-/// Works like [`follow`], and periodically calls `on_progress` with the number of events matched so far.
-///
-/// # Errors
-/// The same as for [`follow`].
-pub fn follow_telling(
-    specs: &SpecDir,
-    spec: &str,
-    constants: &[(&str, Json)],
-    events: &[Json],
     on_progress: &mut dyn FnMut(usize),
 ) -> Result<Followed, TlaError> {
-    follow_with_details(specs, spec, constants, events, on_progress).map(|(followed, _)| followed)
-}
-
-/// Works like [`follow_telling`], and also returns the lines that a report prints below the reason of a
-/// rejection. They fit on a screen.
-///
-/// # Errors
-/// There is no verdict.
-#[doc(hidden)]
-pub fn follow_with_details(
-    specs: &SpecDir,
-    spec: &str,
-    constants: &[(&str, Json)],
-    events: &[Json],
-    on_progress: &mut dyn FnMut(usize),
-) -> Result<(Followed, Vec<String>), TlaError> {
     let spec = &TraceSpec::new(specs, spec, constants);
     // The callback stays in the caller's thread, and the evaluator needs one with a deep stack.
     let (progress, reports) = channel();
@@ -119,13 +94,13 @@ fn on_evaluator_thread<T: Send>(
     with_a_deep_stack(&spec.tla, || Ok(work())).map_err(to_tla_error)?
 }
 
-/// Returns the verdict, and the detail lines of a rejection. The `Stepper` advances the set of possible
-/// states by one event at a time, and may drop from them the messages that no later event handles.
+/// The `Stepper` advances the set of possible states by one event at a time, and may drop from them the
+/// messages that no later event handles.
 fn validate(
     spec: &TraceSpec<'_>,
     events: &[Json],
     on_progress: &dyn Fn(usize),
-) -> Result<(Followed, Vec<String>), TlaError> {
+) -> Result<Followed, TlaError> {
     let keeps_source_text = false;
     let model = spec.translate(keeps_source_text)?;
     let mut stepper = Stepper::new(spec, &model, events)?;
@@ -139,19 +114,9 @@ fn validate(
     };
 
     Ok(match stepper.run(initial_states, from_event, &mut on_states)? {
-        ValidationEnd::Reached { states } => (Followed::Accepted { states }, Vec::new()),
+        ValidationEnd::Reached { states } => Followed::Accepted { states },
         ValidationEnd::Stuck { matched, before } => {
-            let event = &events[matched];
-            let rejected = diagnose(spec, &mut stepper, &before, matched, event)?;
-            let state = before.first().map_or(&[][..], Vec::as_slice);
-            let details = details(
-                rejected.conjunct.as_deref(),
-                event,
-                stepper.variables(),
-                state,
-                stepper.drops_messages(),
-            );
-            (Followed::Rejected(Box::new(rejected)), details)
+            Followed::Rejected(Box::new(diagnose(spec, &mut stepper, &before, matched, &events[matched])?))
         }
     })
 }
@@ -295,5 +260,7 @@ fn diagnose(
     let values = before.first().into_iter().flatten();
     let state =
         stepper.variables().iter().zip(values).map(|(name, value)| (name.to_string(), value.to_string()));
-    Ok(Rejected { matched, why, conjunct, state: state.collect() })
+    let first = before.first().map_or(&[][..], Vec::as_slice);
+    let details = details(conjunct.as_deref(), event, stepper.variables(), first, stepper.drops_messages());
+    Ok(Rejected { matched, why, conjunct, state: state.collect(), details })
 }

@@ -87,7 +87,7 @@ mod store;
 mod search;
 mod liveness;
 mod follow;
-pub use follow::{Followed, Original, Rejected, export_for_tlc, follow, follow_telling, follow_with_details};
+pub use follow::{Followed, Original, Rejected, export_for_tlc, follow};
 mod explain;
 mod log;
 pub use log::{LogError, LogOptions, LogProgress, LogReport, RejectedLine, validate_log, validate_logs};

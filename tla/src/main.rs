@@ -83,9 +83,6 @@ fn select<'a>(
         match &*argument {
             "--cfg" => names.push(arguments.next().ok_or("--cfg needs the name of a model")?),
             "--generated" => return Err("--generated takes a number of specs, and no other option".into()),
-            // These options are accepted for compatibility. They have no effect, because every check runs
-            // anew.
-            "--anew" | "--force" | "--record" => {}
             "--reach" => reach = true,
             "--small" => small = true,
             "--longest" => longest = true,
@@ -176,14 +173,6 @@ mod tests {
         let all: Vec<_> = specs.models().iter().map(Check::Model).collect();
         let checks = select(&all, line.split_whitespace().map(str::to_owned));
         checks.unwrap_or_else(|why| panic!("{line}: {why}")).iter().map(Check::name).collect()
-    }
-
-    #[test]
-    fn released_options_select_every_check() {
-        let specs = SpecDir::unpack().unwrap();
-        for option in ["--anew", "--force", "--record"] {
-            assert_eq!(selected(&specs, option), selected(&specs, ""), "{option}");
-        }
     }
 
     #[test]

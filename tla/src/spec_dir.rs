@@ -96,12 +96,6 @@ impl SpecDir {
         Ok(copy)
     }
 
-    /// Returns the same directory. Earlier releases had a second parser, which this selected.
-    #[must_use]
-    pub fn unvetted(self) -> SpecDir {
-        self
-    }
-
     fn temporary(expected: Expected) -> Result<SpecDir, TlaError> {
         let temporary = temporary_folder("synod-tla-")?;
         let folder = temporary.path().to_owned();

@@ -73,7 +73,7 @@ where
     let config = &cluster.config;
     let events = to_spec_events::<Commit<P>>(&cluster.steps);
     let constants = Commit::<P>::constants(config, config.members.len() as u32);
-    let verdict = follow(specs, Commit::<P>::SPEC, &constants, &events).expect("a verdict");
+    let verdict = follow(specs, Commit::<P>::SPEC, &constants, &events, &mut |_| ()).expect("a verdict");
     (events, verdict)
 }
 

@@ -134,7 +134,7 @@ pub(crate) fn assert_trace_accepted<A: Conforms>(
     constants: &[(&str, Json)],
     events: &[Json],
 ) -> u64 {
-    match follow(specs, A::SPEC, constants, events).expect("a verdict") {
+    match follow(specs, A::SPEC, constants, events, &mut |_| ()).expect("a verdict") {
         Followed::Accepted { states } => states,
         Followed::Rejected(rejected) => {
             let matched = rejected.matched;
@@ -150,7 +150,7 @@ pub(crate) fn assert_trace_accepted<A: Conforms>(
 pub(crate) fn validate_without_branching<A: Conforms>(runs: &Runs, seed: u64) -> u64 {
     let specs = SpecDir::unpack().expect("a temporary folder");
     let (constants, events) = record_trace::<A>(runs, &runs.setup_with(A::config), seed);
-    let followed = follow(&specs, A::SPEC, &constants, &events).expect("a verdict");
+    let followed = follow(&specs, A::SPEC, &constants, &events, &mut |_| ()).expect("a verdict");
     let count = events.len() as u64;
     assert_eq!(followed, Followed::Accepted { states: count + 1 }, "{} seed {seed}", A::NAME);
     count

@@ -272,7 +272,7 @@ fn a_run_conforms_with_nothing_but_its_boots_inputs_and_syncs() {
     run.retain(|step| ["booted", "handled", "synced"].iter().any(|kind| has_key(&step["what"], kind)));
     let specs = SpecDir::unpack().expect("a temporary folder");
     let constants = FullRaft::constants(&FullRaft::config(3), 3);
-    let followed = follow(&specs, FullRaft::SPEC, &constants, &events_of::<FullRaft>(3, &run));
+    let followed = follow(&specs, FullRaft::SPEC, &constants, &events_of::<FullRaft>(3, &run), &mut |_| ());
     assert!(matches!(followed, Ok(Followed::Accepted { .. })), "{followed:?}");
 }
 

@@ -29,7 +29,7 @@ fn pre_vote_trace() -> Vec<Value> {
 fn validate_raft_trace(events: &[Value]) -> Followed {
     let specs = SpecDir::open(crate::tla_folder()).expect("the specs of this checkout");
     let nodes = [("Server", json!(["n1", "n2", "n3"]))];
-    follow(&specs, "raft/Raft", &nodes, events).expect("a verdict")
+    follow(&specs, "raft/Raft", &nodes, events, &mut |_| ()).expect("a verdict")
 }
 
 /// Asserts that the trace is rejected after `matched` events, at this conjunct, while `variable` contains
@@ -205,7 +205,7 @@ fn a_missing_cfg_gets_a_remedy_that_fits_its_module() {
     assert!(error.to_string().contains("there is no Dice.cfg; write one"), "{error}");
 
     fs::remove_file(specs.folder().join("dice/DiceTrace.follow.cfg")).expect("it exists");
-    let error = follow(&specs, "dice/Dice", &[], &[throw(6)]).expect_err("it has no cfg");
+    let error = follow(&specs, "dice/Dice", &[], &[throw(6)], &mut |_| ()).expect_err("it has no cfg");
     assert!(error.to_string().contains("DiceTrace.follow.cfg; write one"), "{error}");
 }
 
@@ -214,7 +214,7 @@ fn a_missing_cfg_gets_a_remedy_that_fits_its_module() {
 #[ignore = "slow"]
 fn a_trace_that_fits_in_very_many_ways_has_no_verdict() {
     let specs = dice_specs("");
-    let validate = |faces| follow(&specs, "dice/Dice", &[], &[throw(faces), throw(1)]);
+    let validate = |faces| follow(&specs, "dice/Dice", &[], &[throw(faces), throw(1)], &mut |_| ());
     assert!(matches!(validate(6), Ok(Followed::Accepted { states: 8.. })), "{:?}", validate(6));
     let Err(error) = validate(11_000) else { panic!("that was too much") };
     assert!(matches!(error, TlaError::LimitReached { .. }), "not a defect of the spec: {error}");
@@ -226,7 +226,7 @@ fn a_property_that_breaks_is_a_rejection() {
     let specs = dice_specs("WasSeen NoSix");
     let loaded = json!({"action": "Throw", "node": "n1", "faces": 6, "least": 6});
     // As long as another face fits, the six may not have been thrown.
-    let verdict = follow(&specs, "dice/Dice", &[], &[throw(1), throw(6), loaded, throw(1)]);
+    let verdict = follow(&specs, "dice/Dice", &[], &[throw(1), throw(6), loaded, throw(1)], &mut |_| ());
     let Ok(Followed::Rejected(rejected)) = verdict else { panic!("{verdict:?}") };
     assert_eq!(
         (rejected.matched, &*rejected.why),
@@ -280,7 +280,7 @@ fn a_later_event_resolves_a_choice_at_any_position() {
         let mut events = vec![throw(1); 12];
         events[choice] = throw(6);
         events[choice + 1]["was"] = json!(5);
-        let verdict = follow(&specs, "dice/Dice", &[], &events);
+        let verdict = follow(&specs, "dice/Dice", &[], &events, &mut |_| ());
         assert!(matches!(verdict, Ok(Followed::Accepted { .. })), "at event {choice}: {verdict:?}");
     }
 }

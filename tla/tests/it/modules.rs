@@ -365,7 +365,13 @@ fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
     // `follow` validates events against `OwnTrace.tla`, which gets them as `Trace` and reads the one at the
     // position `l`.
     let followed = |square: i64| {
-        follow(&specs, "own/Own", &[], &[json!({"action": "A", "node": "n1", "n": 200, "square": square})])
+        follow(
+            &specs,
+            "own/Own",
+            &[],
+            &[json!({"action": "A", "node": "n1", "n": 200, "square": square})],
+            &mut |_| (),
+        )
     };
     assert!(matches!(followed(-40_000), Ok(Followed::Accepted { .. })), "{:?}", followed(-40_000));
     assert!(matches!(followed(40_000), Ok(Followed::Rejected(_))), "{:?}", followed(40_000));

@@ -1,7 +1,7 @@
 //! Validates a recorded run, and reports where it departs from the spec.
 //!
 //! The trace is converted to spec actions, each a JSON event with the number of its step, and
-//! `follow_with_details` replays them in the TLA+ spec. The converter marks an event with `beyond` if the run
+//! `follow` replays them in the TLA+ spec. The converter marks an event with `beyond` if the run
 //! had a fault outside the algorithm's assumptions, which makes a rejection inconclusive.
 use std::{
     fs::File,
@@ -13,7 +13,7 @@ use anstream::println;
 use anyhow::anyhow;
 use clap::{Arg, Command, builder::TypedValueParser};
 use serde_json::Value as Json;
-use synod_tla::{Followed, SpecDir, export_for_tlc, follow_with_details};
+use synod_tla::{Followed, SpecDir, export_for_tlc, follow};
 
 use synod_lab_core::{Entry, Spec, conform::recorded::Recorded};
 
@@ -92,16 +92,16 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
                 println!("for TLC, in {}: java -cp tla2tools.jar tlc2.TLC -deadlock Run", folder.display());
             });
         }
-        follow_with_details(&specs, spec, &constants, &events, &mut on_progress)
+        follow(&specs, spec, &constants, &events, &mut on_progress)
     });
     bar.finish_and_clear();
 
     Ok(match validation {
-        Ok((Followed::Accepted { .. }, _)) if events.is_empty() => {
+        Ok(Followed::Accepted { .. }) if events.is_empty() => {
             println!("nothing to validate: the trace has no action of {spec}.tla");
             Exit::Inconclusive
         }
-        Ok((Followed::Accepted { .. }, _)) => {
+        Ok(Followed::Accepted { .. }) => {
             let count = events.len();
             println!("accepted: {count} actions of {nodes} nodes are a behaviour of {spec}.tla");
             if let Some(step) = left_out_from {
@@ -111,7 +111,7 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
             }
             Exit::Holds
         }
-        Ok((Followed::Rejected(rejected), details)) => {
+        Ok(Followed::Rejected(rejected)) => {
             let matched = rejected.matched;
             let event = &events[rejected.matched];
             if let Some(fault) = event["beyond"].as_str() {
@@ -123,7 +123,7 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
                 return Ok(Exit::Inconclusive);
             }
             println!("REJECTED at step {}, after {matched} actions: {}", numbers[matched], rejected.why);
-            for line in &details {
+            for line in &rejected.details {
                 println!("{line}");
             }
             Exit::Violated
