@@ -8,7 +8,7 @@ use std::{
 };
 
 use synod_lab::conform::{Conforms, drawn::actions_of_seed};
-use synod_tla::{Followed, Module, SpecDir, Verdict, follow_with_details};
+use synod_tla::{Followed, Module, SpecDir, Verdict, follow};
 
 /// The validator adds these actions by itself, so they show nothing about [`Conforms::actions`].
 const GENERIC_ACTIONS: [&str; 3] = ["Restart", "Crash", "Sync"];
@@ -114,20 +114,20 @@ fn accepted_actions<A: Conforms>(specs: &SpecDir, seed: u64) -> Vec<String> {
     };
     let (steps, mut events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
 
-    match follow_with_details(specs, A::SPEC, &run.constants, &events, &mut |_| ()) {
-        Ok((Followed::Accepted { .. }, _)) => {}
+    match follow(specs, A::SPEC, &run.constants, &events, &mut |_| ()) {
+        Ok(Followed::Accepted { .. }) => {}
         // A run may leave the spec at an event with the key `beyond`, which follows a fault that the algorithm
         // is not made for.
-        Ok((Followed::Rejected(rejected), _)) if !events[rejected.matched]["beyond"].is_null() => {
+        Ok(Followed::Rejected(rejected)) if !events[rejected.matched]["beyond"].is_null() => {
             events.truncate(rejected.matched);
         }
-        Ok((Followed::Rejected(rejected), details)) => {
+        Ok(Followed::Rejected(rejected)) => {
             let step = steps[rejected.matched];
             panic!(
                 "seed {seed}: {}.tla rejects step {step}: {}\n{}",
                 A::SPEC,
                 rejected.why,
-                details.join("\n")
+                rejected.details.join("\n")
             );
         }
         Err(error) => panic!("seed {seed}: {error}"),

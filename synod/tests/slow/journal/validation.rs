@@ -9,7 +9,7 @@ use synod::{
     simulator::untimed::UntimedCluster,
 };
 use synod_lab::conform::actions::Actions;
-use synod_tla::{Followed, SpecDir, follow_with_details};
+use synod_tla::{Followed, SpecDir, follow};
 
 use super::{Do::*, *};
 
@@ -46,10 +46,9 @@ fn rejection(at_boot: &[Do], script: &[Action<Journal>]) -> Option<String> {
     script.iter().for_each(|action| assert!(world.act(action), "{action} cannot happen"));
     let events: Vec<Json> = actions.take().finish().into_iter().map(|(_, event)| event).collect();
     let constants = Journal::constants(&Vec::new(), 2);
-    let followed =
-        follow_with_details(&SpecDir::at(Path::new("")), Journal::SPEC, &constants, &events, &mut |_| ());
-    let (Followed::Rejected(rejected), details) = followed.expect("the spec is valid") else { return None };
-    Some(format!("{}\n{}", rejected.why, details.join("\n")))
+    let followed = follow(&SpecDir::at(Path::new("")), Journal::SPEC, &constants, &events, &mut |_| ());
+    let Followed::Rejected(rejected) = followed.expect("the spec is valid") else { return None };
+    Some(format!("{}\n{}", rejected.why, rejected.details.join("\n")))
 }
 
 #[test]
