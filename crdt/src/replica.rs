@@ -214,7 +214,7 @@ pub enum CrdtMessage<T> {
     Has(VersionVector),
 }
 
-// The derive would change the released bound on `T`.
+// The derive would put other bounds on `T`.
 impl<T: Document> Message for CrdtMessage<T> {
     const KINDS: &'static [&'static str] = &["Interval", "Joined", "Updates", "Has"];
 

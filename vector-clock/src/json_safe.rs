@@ -1,7 +1,7 @@
 //! A form of JSON that survives JavaScript and jq, which round whole numbers above 2⁵³.
 //!
-//! Random ids and all hybrid timestamps are that large. The plain form has them as numbers, because released
-//! programs read nothing else. This form writes them as strings, and reads both.
+//! Random ids and all hybrid timestamps are that large. The plain form has them as numbers, as stored
+//! documents do. This form writes them as strings, and reads both.
 //!
 //! ```
 //! use serde::{Deserialize, Serialize};
