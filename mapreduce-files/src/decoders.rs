@@ -1,7 +1,7 @@
 //! Readers that unpack the supported formats. Each fails if its data is truncated or damaged.
 use std::{
     error::Error,
-    io::{self, BufRead, Cursor, ErrorKind, Read},
+    io::{self, BufRead, ErrorKind, Read},
 };
 
 use flate2::{Decompress, FlushDecompress, Status, bufread::GzDecoder};
@@ -18,9 +18,7 @@ pub(crate) fn decoder(packing: Packing, source: impl BufRead + 'static) -> Box<d
         Packing::Gzip => Box::new(Gzip { member: Some(GzDecoder::new(source)) }),
         Packing::Deflate => Box::new(Zlib { source, stream: None }),
         Packing::Zstd => Box::new(Zstd { source, decoder: FrameDecoder::new(), is_in_frame: false }),
-        Packing::Utf16 { is_big_endian } => {
-            Box::new(Utf16 { source, is_big_endian, text: Cursor::default() })
-        }
+        Packing::Utf16 => Box::new(synod_cli_encoding::Reader::new(source)),
     }
 }
 
@@ -155,49 +153,5 @@ fn explain_zstd(error: &FrameDecoderError) -> io::Error {
         Some(cause) if cause.kind() == ErrorKind::UnexpectedEof => ErrorKind::UnexpectedEof.into(),
         Some(cause) => io::Error::new(cause.kind(), cause.to_string()),
         None => io::Error::other("a frame is invalid"),
-    }
-}
-
-/// UTF-16 as UTF-8. Excel's "Unicode text" and the redirections of Windows PowerShell are UTF-16.
-struct Utf16<R> {
-    source: R,
-    is_big_endian: bool,
-    /// This text is converted, but not read yet.
-    text: Cursor<String>,
-}
-
-impl<R: BufRead> Utf16<R> {
-    fn next_unit(&mut self) -> io::Result<Option<u16>> {
-        if self.source.fill_buf()?.is_empty() {
-            return Ok(None);
-        }
-        let mut unit = [0; 2];
-        self.source.read_exact(&mut unit).map_err(|error| match error.kind() {
-            ErrorKind::UnexpectedEof => ErrorKind::UnexpectedEof.into(),
-            _ => error,
-        })?;
-
-        // Files that were joined may differ in their byte order, and each begins with its own mark.
-        if matches!(unit, [0xFE, 0xFF] | [0xFF, 0xFE]) {
-            self.is_big_endian = unit[0] == 0xFE;
-        }
-        Ok(Some(if self.is_big_endian { u16::from_be_bytes(unit) } else { u16::from_le_bytes(unit) }))
-    }
-}
-
-impl<R: BufRead> Read for Utf16<R> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.text.fill_buf()?.is_empty() {
-            let mut units = Vec::new();
-            while let Some(unit) = self.next_unit()? {
-                units.push(unit);
-                // A surrogate pair must not be cut in two.
-                if units.len() >= 1 << 14 && !(0xD800..0xDC00).contains(&unit) {
-                    break;
-                }
-            }
-            self.text = Cursor::new(String::from_utf16(&units).map_err(io::Error::other)?);
-        }
-        self.text.read(buffer)
     }
 }

@@ -16,9 +16,8 @@ pub(crate) enum Packing {
     /// The format of zlib, which Hadoop's default codec writes to `.deflate` files.
     Deflate,
     Zstd,
-    Utf16 {
-        is_big_endian: bool,
-    },
+    /// Excel's "Unicode text" and the redirections of Windows PowerShell have this encoding.
+    Utf16,
 }
 
 impl Packing {
@@ -31,8 +30,7 @@ impl Packing {
             // This is the byte order mark of UTF-32.
             [0xFF, 0xFE, 0, 0, ..] => None,
             _ if has_doubtful_mark(head) => None,
-            [0xFF, 0xFE, ..] => Some(Packing::Utf16 { is_big_endian: false }),
-            [0xFE, 0xFF, ..] => Some(Packing::Utf16 { is_big_endian: true }),
+            [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] => Some(Packing::Utf16),
             _ => is_zlib(head).then_some(Packing::Deflate),
         }
     }
@@ -42,7 +40,7 @@ impl Packing {
             Packing::Gzip => "gzip",
             Packing::Deflate => "deflate",
             Packing::Zstd => "zstd",
-            Packing::Utf16 { .. } => "UTF-16",
+            Packing::Utf16 => "UTF-16",
         }
     }
 }

@@ -121,7 +121,8 @@ impl ConfigFile {
         if bytes.len() as u64 > MAX_BYTES {
             return Err(file_error("it has more than 1 MiB, so it cannot be a cluster's config".into()));
         }
-        ConfigFile::parse(&decode_text(&bytes), path)
+        let text = synod_cli_encoding::decode(bytes).map_err(|error| file_error(error.to_string()))?;
+        ConfigFile::parse(&text, path)
     }
 
     fn parse(text: &str, path: &Path) -> Result<ConfigFile, ConfigError> {
@@ -231,18 +232,6 @@ impl Config {
         }
         text.extend(self.settings.iter().map(|(name, value)| line(&format!("\"{name}\""), value)));
         text
-    }
-}
-
-/// Decodes a file. Windows editors may write a byte order mark, or UTF-16.
-fn decode_text(bytes: &[u8]) -> String {
-    let utf16 = |rest: &[u8], word: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&rest.as_chunks().0.iter().map(|pair| word(*pair)).collect::<Vec<_>>())
-    };
-    match bytes {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8_lossy(rest).into_owned(),
     }
 }
 

@@ -1,7 +1,7 @@
 //! An error in cutting or grading a lab. A problem with a submission is not an error: it is part of the
 //! grade.
 use std::{
-    fs, io,
+    io,
     path::{Path, PathBuf},
 };
 
@@ -74,5 +74,5 @@ impl From<synod_teaching_sources::Error> for Error {
 
 /// Reads a text file. Git may have checked it out with the line ends of Windows.
 pub(crate) fn read(path: &Path) -> Result<String> {
-    Ok(fs::read_to_string(path).map_err(Error::at(path))?.replace("\r\n", "\n"))
+    Ok(synod_cli_encoding::read(path).map_err(Error::at(path))?.replace("\r\n", "\n"))
 }

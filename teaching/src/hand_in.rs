@@ -7,7 +7,7 @@ use std::{
     rc::Rc,
 };
 
-use crate::{encoding, manifests::lab_of, rules::MAX_BYTES, submission::claimed_lab, zip};
+use crate::{manifests::lab_of, rules::MAX_BYTES, submission::claimed_lab, zip};
 
 /// The search of one hand-in looks at no more files and folders than this.
 const MAX_ENTRIES: usize = 20_000;
@@ -238,7 +238,8 @@ fn decoded(path: &str, bytes: &[u8]) -> Result<String, String> {
     if bytes.len() > MAX_BYTES {
         return Err(format!("{path} is larger than {} KiB", MAX_BYTES >> 10));
     }
-    Ok(encoding::decoded(bytes).replace("\r\n", "\n"))
+    let text = synod_cli_encoding::decode(bytes.to_vec()).map_err(|error| format!("{path}: {error}"))?;
+    Ok(text.replace("\r\n", "\n"))
 }
 
 /// Reads at most `max + 1` bytes. A link that leaves the folder could name another student's solution.

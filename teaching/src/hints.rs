@@ -28,7 +28,6 @@ pub(crate) fn program(lab: &Lab, given: &Files, has_hints: bool) -> Files {
     );
     Files::from([
         (format!("{PROGRAM}/src/main.rs"), include_str!("../template/cargo_lab.rs.in").into()),
-        (format!("{PROGRAM}/src/encoding.rs"), include_str!("encoding.rs").into()),
         (format!("{PROGRAM}/src/lab.rs"), data),
     ])
 }

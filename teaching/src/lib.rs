@@ -30,7 +30,6 @@ mod project;
 pub use project::Project;
 
 mod rules;
-mod encoding;
 mod zip;
 mod hand_in;
 mod submission;

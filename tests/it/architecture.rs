@@ -54,6 +54,7 @@ const FAMILY_LAB: Rule = rule(
 const RULES: &[Rule] = &[
     // Foundations.
     rule("cli-shell", &[], &["glob"], "every crate that prints a command uses it"),
+    rule("cli-encoding", &[], &["encoding_rs"], "every crate that opens a user's text file uses it"),
     rule("protocol-derive", &[], &["proc-macro2", "quote", "syn"], "serde's derive builds these anyway"),
     rule(
         "protocol-codec",
@@ -148,12 +149,22 @@ const RULES: &[Rule] = &[
         &["rand", "serde_json"],
         "parts of it are compiled for each algorithm, so it has no socket",
     ),
-    rule("runtime", &["protocol", "rpc-policies", "runtime-log", "runtime-driver"], ANY, HARNESS),
+    rule(
+        "runtime",
+        &["protocol", "rpc-policies", "runtime-log", "runtime-driver", "cli-encoding"],
+        ANY,
+        HARNESS,
+    ),
     rule("telemetry", &["protocol"], ANY, HARNESS),
-    rule("tla", &["cli-shell"], ANY, "specs know no code; the lab crates connect the two"),
+    rule("tla", &["cli-shell", "cli-encoding"], ANY, "specs know no code; the lab crates connect the two"),
     // Tools.
     rule("film", &["protocol", "telemetry"], ANY, "it draws a trace file, and knows no algorithm"),
-    rule("mapreduce-files", &["protocol", "mapreduce"], ANY, "it is a harness for this one algorithm"),
+    rule(
+        "mapreduce-files",
+        &["protocol", "mapreduce", "cli-encoding"],
+        ANY,
+        "it is a harness for this one algorithm",
+    ),
     rule(
         "atomic-commit-coordinator",
         &["protocol", "atomic-commit", "runtime-log"],
@@ -177,6 +188,7 @@ const RULES: &[Rule] = &[
             "telemetry",
             "film",
             "cli-shell",
+            "cli-encoding",
         ],
         ANY,
         "its nodes are other programs, so it builds without any algorithm",
@@ -192,7 +204,7 @@ const RULES: &[Rule] = &[
     rule("teaching-sources", &[], ANY, "it copies crates as files, and every build of the program has it"),
     rule(
         "teaching",
-        &["teaching-sources", "cli-shell"],
+        &["teaching-sources", "cli-shell", "cli-encoding"],
         ANY,
         "it reads source text and starts Cargo, and so builds in seconds",
     ),

@@ -1,5 +1,5 @@
 //! The sections of a cfg file, as far as checks need to read or replace them.
-use std::ops::Range;
+use std::{io, ops::Range, path::Path};
 
 use crate::translate::{Lexeme, lexemes};
 
@@ -25,9 +25,9 @@ pub(crate) const SECTIONS: &[&str] = &[
     "POSTCONDITIONS",
 ];
 
-/// Returns the text of a file, without a byte order mark and with Unix line ends.
-pub(crate) fn normalised_text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n")
+/// Returns the text of a file, with Unix line ends.
+pub(crate) fn read_text(path: &Path) -> io::Result<String> {
+    Ok(synod_cli_encoding::read(path)?.replace("\r\n", "\n").replace('\r', "\n"))
 }
 
 /// Returns the cfg's `CHECK_DEADLOCK` setting.

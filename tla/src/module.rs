@@ -300,7 +300,7 @@ impl Module {
             path: self.cfg.clone(),
             why: format!("it cannot be read: {error}"),
         };
-        fs::read(&self.cfg).map(|bytes| cfg::normalised_text(&bytes)).map_err(bad)
+        cfg::read_text(&self.cfg).map_err(bad)
     }
 }
 
@@ -323,7 +323,7 @@ pub(crate) fn texts_from(root: &Path) -> Vec<(PathBuf, String)> {
     let mut files = vec![root.to_owned()];
     let mut texts = Vec::new();
     while let Some(file) = files.get(texts.len()).cloned() {
-        let text = fs::read(&file).map(|bytes| cfg::normalised_text(&bytes)).unwrap_or_default();
+        let text = cfg::read_text(&file).unwrap_or_default();
         for other in imports(&text).iter().map(|name| root.with_file_name(format!("{name}.tla"))) {
             if !files.contains(&other) {
                 files.push(other);

@@ -47,7 +47,7 @@ impl SpecDir {
         }
         let mut models = Vec::new();
         for path in lists {
-            let text = fs::read_to_string(&path)
+            let text = synod_cli_encoding::read(&path)
                 .map_err(|why| TlaError::BadExpectations { path: path.clone(), why: why.to_string() })?;
             models.extend(Expected::parse(&path, &text)?.models);
         }
@@ -109,7 +109,7 @@ impl SpecDir {
     /// It cannot be read.
     pub fn read(&self, name: &str) -> Result<String, TlaError> {
         let path = resolve_cfg_path(self.folder.join(name));
-        fs::read_to_string(&path).map_err(|source| TlaError::Files { path, source })
+        synod_cli_encoding::read(&path).map_err(|source| TlaError::Files { path, source })
     }
 
     /// Reads a TOML file. A missing file counts as empty.
@@ -246,7 +246,8 @@ impl SpecDir {
         let mut to_read = vec![model.module().to_owned()];
         while let Some(module) = to_read.pop() {
             let file = path(&module);
-            let text = fs::read_to_string(&file).map_err(|source| TlaError::Files { path: file, source })?;
+            let text =
+                synod_cli_encoding::read(&file).map_err(|source| TlaError::Files { path: file, source })?;
             let lines = text.lines().filter(|line| line.contains("EXTENDS ") || line.contains("INSTANCE "));
             let words = lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric()));
             to_read.extend(words.filter(|word| path(word).is_file()).map(str::to_owned));
@@ -263,7 +264,7 @@ pub(crate) fn bundled_line_flags(file: &Path) -> Vec<bool> {
     let is_this_file = |name: &str| name.ends_with(".tla") && whole.ends_with(name);
     let Some((_, packed)) = PACKED.iter().find(|(name, _)| is_this_file(name)) else { return Vec::new() };
     let packed: BTreeSet<&str> = packed.lines().collect();
-    fs::read_to_string(file).unwrap_or_default().lines().map(|line| packed.contains(line)).collect()
+    synod_cli_encoding::read(file).unwrap_or_default().lines().map(|line| packed.contains(line)).collect()
 }
 
 /// Creates a folder with a new name, which is deleted when the result is dropped.

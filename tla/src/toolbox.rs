@@ -1,8 +1,5 @@
 //! Reads what the TLA+ Toolbox keeps outside of a saved model, such as `Spec.toolbox/Model_1/MC.cfg`.
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 use crate::{cfg, module::texts_from};
 
@@ -19,7 +16,7 @@ fn saved_model(file: &Path) -> Option<(PathBuf, String)> {
 pub(crate) fn checks_deadlock(cfg: &Path) -> Option<bool> {
     let (toolbox, model) = saved_model(cfg)?;
     let spec = toolbox.file_stem()?.to_string_lossy();
-    let settings = cfg::normalised_text(&fs::read(toolbox.join(format!("{spec}___{model}.launch"))).ok()?);
+    let settings = cfg::read_text(&toolbox.join(format!("{spec}___{model}.launch"))).ok()?;
     let line = settings.lines().find(|line| line.contains("\"modelCorrectnessCheckDeadlock\""))?;
     Some(!line.contains("value=\"false\""))
 }
@@ -32,9 +29,7 @@ pub(crate) fn outdated_copies(root: &Path) -> Vec<String> {
         let original = toolbox.with_file_name(copy.file_name().unwrap_or_default());
         // The Toolbox notes each save below the end of the module.
         let body = |text: &str| text.split("\n====").next().unwrap_or_default().to_owned();
-        if !text.is_empty()
-            && fs::read(&original).is_ok_and(|bytes| body(&cfg::normalised_text(&bytes)) != body(&text))
-        {
+        if !text.is_empty() && cfg::read_text(&original).is_ok_and(|edited| body(&edited) != body(&text)) {
             warnings.push(format!(
                 "the model's copy {} was checked, and {} differs from it; to check that, copy it into the model",
                 copy.display(),

@@ -4,7 +4,6 @@
 //! `08-tour-2pc` is a tour. Any other name that begins with `08-` is an example of that chapter.
 use std::{
     collections::BTreeSet,
-    fs,
     path::{Path, PathBuf},
 };
 
@@ -194,8 +193,9 @@ impl Course {
     }
 
     fn text(&self, path: &str) -> Result<String, String> {
-        let text = fs::read_to_string(self.root.join(path)).map_err(|error| format!("{path}: {error}"))?;
-        Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+        let text =
+            synod_cli_encoding::read(self.root.join(path)).map_err(|error| format!("{path}: {error}"))?;
+        Ok(text.replace("\r\n", "\n"))
     }
 }
 

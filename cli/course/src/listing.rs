@@ -1,6 +1,6 @@
 //! Cuts functions and TLA+ definitions out of source files. It relies on the layout of rustfmt, and on
 //! definitions that begin their line.
-use std::{fs, ops::Range, path::Path};
+use std::{ops::Range, path::Path};
 
 /// Returns the lines of each item of a name.
 type Find = fn(&[&str], &str) -> Vec<Range<usize>>;
@@ -8,7 +8,7 @@ type Find = fn(&[&str], &str) -> Vec<Range<usize>>;
 /// Returns a block of Markdown with these items of a file. It has no link to the file, whose other items may
 /// solve a lab.
 pub(crate) fn listing(root: &Path, path: &str, names: &[&str]) -> Result<String, String> {
-    let text = fs::read_to_string(root.join(path))
+    let text = synod_cli_encoding::read(root.join(path))
         .map_err(|error| format!("{path}: {error}; give the path from the top of the repository"))?;
     let lines: Vec<&str> = text.lines().collect();
     let (language, find): (_, Find) = match path.rsplit('.').next() {

@@ -95,8 +95,8 @@ impl Site {
         }
         let bytes = fs::read(&file).ok()?;
         let extension = file.extension().unwrap_or_default().to_string_lossy();
-        let text = String::from_utf8_lossy(&bytes);
-        let text = text.trim_start_matches('\u{feff}');
+        let text =
+            &synod_cli_encoding::decode(bytes.clone()).unwrap_or_else(|error| format!("{path}: {error}"));
         Some(match &*extension {
             "svg" => Answer::of("image/svg+xml", bytes),
             "png" => Answer::of("image/png", bytes),
@@ -132,7 +132,8 @@ impl Site {
     }
 
     fn page(&self, path: &str, top: &str, title: &str, main: &str) -> Answer {
-        let mut pages = contents(&fs::read_to_string(self.root.join("docs/SUMMARY.md")).unwrap_or_default());
+        let mut pages =
+            contents(&synod_cli_encoding::read(self.root.join("docs/SUMMARY.md")).unwrap_or_default());
         pages.retain(|page| self.has_answers || page.path != ANSWERS);
         let here = pages.iter().position(|page| page.path == path);
         let neighbour = |place: Option<usize>, relation: &str, label: &str| {

@@ -4,7 +4,7 @@
 //! among them.
 use std::{
     collections::BTreeMap,
-    fmt, fs, io,
+    fmt, io,
     path::{Path, PathBuf},
 };
 
@@ -308,12 +308,11 @@ impl Figure {
 
 fn read_toml<T: DeserializeOwned>(file: &Path) -> Result<T, String> {
     let wrong = |why: &str| format!("{}: {}", file.display(), why.trim_end());
-    let text = fs::read_to_string(file).map_err(|error| match error.kind() {
+    let text = synod_cli_encoding::read(file).map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => wrong("there is no such file"),
-        io::ErrorKind::InvalidData => wrong("this is not UTF-8; save the file in that encoding"),
         _ => wrong(&error.to_string()),
     })?;
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    let text = text.replace("\r\n", "\n");
     toml::from_str(&text).map_err(|error| {
         wrong(&format!("{}\ndocs/lessons.md describes the format", error.to_string().trim_end()))
     })

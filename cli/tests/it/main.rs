@@ -53,6 +53,8 @@ mod chain;
 mod raft;
 mod default_runs;
 mod stored;
+#[cfg(all(feature = "algorithms", feature = "spec", feature = "nodes", unix))]
+mod encodings;
 mod otlp;
 mod help;
 mod man;

@@ -1,6 +1,6 @@
 //! The subcommands. Results go to stdout, and progress and warnings to stderr.
 use std::{
-    fs::{self, File},
+    fs::File,
     io::{self, BufRead, BufReader, IsTerminal, stderr},
     path::Path,
     sync::{
@@ -12,6 +12,7 @@ use std::{
 
 use anstream::eprintln;
 use indicatif::{ProgressBar, ProgressStyle};
+use synod_cli_encoding::Reader;
 use synod_lab_core::{Entry, counterexample::file::algorithm_of};
 use synod_simulator::Scenario;
 
@@ -65,24 +66,11 @@ pub(crate) fn ticking(bar: ProgressBar) -> ProgressBar {
 
 /// Reads a scenario with the predicates and messages of this algorithm.
 fn read_scenario(entry: &Entry, file: &Path) -> Result<Scenario, Failure> {
-    let text = fs::read(file).map(decoded).map_err(|error| {
+    let text = synod_cli_encoding::read(file).map_err(|error| {
         Failure::usage(anyhow::anyhow!("--scenario {}: {}", file.display(), unreadable(file, &error)))
     })?;
     (entry.scenario)(&text)
         .map_err(|error| Failure::usage(anyhow::anyhow!("--scenario {}, {error}", file.display())))
-}
-
-/// Decodes a text file in UTF-8, in UTF-16 with a byte order mark, or else in Latin-1.
-fn decoded(bytes: Vec<u8>) -> String {
-    let utf16 = |unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&bytes[2..].as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
-    };
-    match bytes[..] {
-        [0xff, 0xfe, ..] => utf16(u16::from_le_bytes),
-        [0xfe, 0xff, ..] => utf16(u16::from_be_bytes),
-        _ => String::from_utf8(bytes)
-            .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect()),
-    }
 }
 
 /// Returns why a file cannot be read.
@@ -96,14 +84,16 @@ fn unreadable(path: &Path, error: &io::Error) -> String {
     }
 }
 
-/// Opens a file to be read as a whole, after its byte order mark if it has one.
-fn open(path: &Path) -> Result<BufReader<File>, Failure> {
+/// Opens a text file.
+fn open(path: &Path) -> Result<Reader<BufReader<File>>, Failure> {
+    open_bytes(path).map(Reader::new)
+}
+
+fn open_bytes(path: &Path) -> Result<BufReader<File>, Failure> {
     let open = || {
         let mut file = BufReader::new(File::open(path)?);
         // A folder can be opened, so only reading from it shows that it is not a file.
-        if file.fill_buf()?.starts_with("\u{feff}".as_bytes()) {
-            file.consume(3);
-        }
+        file.fill_buf()?;
         Ok(file)
     };
     open().map_err(|error: io::Error| {

@@ -17,7 +17,7 @@ pub(crate) mod transactions;
 mod values;
 mod worker;
 
-pub(crate) use input::unpacked;
+pub(crate) use input::text_of;
 
 use std::{
     collections::HashSet,

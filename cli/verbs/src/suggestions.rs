@@ -223,7 +223,8 @@ fn kind(path: &Path) -> Option<Kind> {
         return None;
     }
     let mut first = Vec::new();
-    BufReader::new(File::open(path).ok()?.take(MAX_LINE_BYTES)).read_until(b'\n', &mut first).ok()?;
+    let start = BufReader::new(File::open(path).ok()?.take(MAX_LINE_BYTES));
+    synod_cli_encoding::Reader::new(start).read_until(b'\n', &mut first).ok()?;
     let first: Value = serde_json::from_slice(&first).ok()?;
     match first["schema"].as_str() {
         Some(schema) if schema.starts_with("synod.trace/") => Some(Kind::Trace),

@@ -167,7 +167,7 @@ fn read(
     for (line, text) in (1..).zip(trace.lines()) {
         let error = |message: String| ReadError { line, message };
         let text = text.map_err(|why| error(format!("it cannot be read: {why}")))?;
-        let text = text.trim_start_matches('\u{feff}').trim();
+        let text = text.trim();
         if text.is_empty() && line > 1 {
             continue;
         }

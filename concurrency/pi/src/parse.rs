@@ -72,7 +72,7 @@ impl<'a> Parser<'a> {
     fn new(program: Program, text: &'a str) -> Parser<'a> {
         let agents = program.agents.iter().map(|agent| agent.name.clone()).zip(0..);
         let numbers = agents.chain(program.globals.iter().cloned().zip(0..)).collect();
-        let text = text.trim_start_matches('\u{feff}').trim_end();
+        let text = text.trim_end();
         let mut parser =
             Parser { program, text, next: "", at: 0, scope: vec![], depth: 0, numbers, calls: vec![] };
         parser.advance();

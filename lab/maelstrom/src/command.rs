@@ -176,7 +176,7 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
 /// Reads a saved plan, and gives `test` the timing and start-up mode of that file. An explicit `timing`
 /// overrides the file's.
 fn read_plan(path: &Path, timing: Option<Timing>, test: &mut Test) -> Result<Plan, Error> {
-    let text = fs::read_to_string(path).map_err(|error| error.to_string());
+    let text = synod_cli_encoding::read(path).map_err(|error| error.to_string());
     let plan = text.and_then(|text| {
         test.timing = timing.unwrap_or_else(|| Plan::timing(&text));
         test.waits_for_init = Plan::waits_for_init(&text);

@@ -110,14 +110,14 @@ impl Plan {
 
     /// Returns the timing of the run that wrote a plan file. A replay needs it as its [`Test::timing`].
     pub fn timing(text: &str) -> Timing {
-        let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
+        let file: Value = serde_json::from_str(text).unwrap_or_default();
         if file["schema"] == FIXED_TIMING_SCHEMA { Timing::Fixed } else { Timing::Seeded }
     }
 
     /// Returns whether the run that wrote a plan file held a node's messages until it had answered `init`. A
     /// replay needs this as its [`Test::waits_for_init`].
     pub fn waits_for_init(text: &str) -> bool {
-        let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
+        let file: Value = serde_json::from_str(text).unwrap_or_default();
         file["waits_for_init"] == true
     }
 
@@ -127,7 +127,6 @@ impl Plan {
     /// Fails if the text is not a plan, or is one for another workload or a larger cluster, or has a request
     /// that the workload never makes.
     pub fn read(text: &str, test: &Test) -> Result<Plan, String> {
-        let text = text.trim_start_matches('\u{feff}');
         let file: Value = serde_json::from_str(text).map_err(|error| format!("this is not JSON: {error}"))?;
         if file["schema"] != FIXED_TIMING_SCHEMA && file["schema"] != SEEDED_TIMING_SCHEMA {
             return Err(format!(

@@ -220,7 +220,6 @@ impl ReadOptions {
     /// Returns the columns of a table that have neither a usual name nor a role in the legend.
     #[doc(hidden)]
     pub fn unread_columns(&self, text: &str) -> Vec<String> {
-        let text = text.trim_start_matches('\u{feff}');
         if self.format_of(text) == Format::Jsonl {
             table::unread_columns(text, &self.legend)
         } else {
@@ -239,11 +238,10 @@ impl ReadOptions {
     /// and so do malformed events.
     #[doc(hidden)]
     pub fn translated<'a>(&self, text: &'a str) -> Cow<'a, str> {
-        let events = text.trim_start_matches('\u{feff}');
-        if self.format_of(events) == Format::Jsonl {
+        if self.format_of(text) == Format::Jsonl {
             return Cow::Borrowed(text);
         }
-        match translate::events(events, &self.legend, &self.glossary) {
+        match translate::events(text, &self.legend, &self.glossary) {
             Ok(Some(translated)) => Cow::Owned(translated),
             Ok(None) | Err(_) => Cow::Borrowed(text),
         }

@@ -158,7 +158,7 @@ fn joined_files_lose_each_byte_order_mark() {
     let utf16 = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
     folder.write("in/plain", text.repeat(2));
     folder.write("in/gzip", gzip(text.as_bytes()).repeat(2));
-    folder.write("in/wide", [u16::to_le_bytes, u16::to_le_bytes, u16::to_be_bytes].map(utf16).concat());
+    folder.write("in/wide", utf16(u16::to_be_bytes).repeat(3));
     run_job(&WordCount, &folder.one_part("in")).expect("it is counted");
     assert_eq!(parts(&folder.path("out")), [b"id\t7\n"]);
 }
@@ -183,7 +183,7 @@ fn a_decoder_says_plainly_what_is_wrong() {
     [dir]/dictionary.zst: its zstd data needs a dictionary: give the text on standard input, `zstd -dc -D DICTIONARY FILE | … -`
     [dir]/cut.zst: its zstd data is truncated or damaged, after 0 bytes of text: unexpected end of file
     [dir]/invalid.zst: its zstd data is truncated or damaged, after 0 bytes of text: a frame is invalid
-    [dir]/cut.txt: its UTF-16 data is truncated or damaged, after 0 bytes of text: unexpected end of file
+    [dir]/cut.txt: its UTF-16 data is truncated or damaged, after 0 bytes of text: invalid UTF-16LE; save the file as UTF-8
     ");
 }
 

@@ -2,7 +2,7 @@
 use std::{collections::BTreeMap, fs, path::Path};
 
 use super::Language;
-use crate::{Error, Result, encoding::decoded};
+use crate::{Error, Result};
 
 const MAX_FILES: usize = 2000;
 const MAX_BYTES: u64 = 16 << 20;
@@ -69,15 +69,18 @@ impl Sources {
         match found[..] {
             [] => Err("there is no node.py, main.go or src/main.rs".into()),
             [(language, above)] => {
-                // Compilers want UTF-8, and editors also save in other encodings.
-                let in_utf8 = |path: &str, bytes: &[u8]| match path.rsplit('.').next() {
-                    Some("py" | "go" | "rs") => decoded(bytes).into_bytes(),
-                    _ => bytes.to_vec(),
-                };
-                let below = files.iter().filter_map(|(path, bytes)| {
-                    Some((path.strip_prefix(above)?.into(), in_utf8(path, bytes)))
-                });
-                Ok((language, Sources(below.collect())))
+                let mut sources = BTreeMap::new();
+                for (path, bytes) in &files {
+                    let Some(below) = path.strip_prefix(above) else { continue };
+                    let mut bytes = bytes.clone();
+                    // Compilers want UTF-8, and editors also save in UTF-16.
+                    if matches!(path.rsplit('.').next(), Some("py" | "go" | "rs")) {
+                        let text = synod_cli_encoding::decode(bytes);
+                        bytes = text.map_err(|error| format!("{path}: {error}"))?.into_bytes();
+                    }
+                    sources.insert(below.into(), bytes);
+                }
+                Ok((language, Sources(sources)))
             }
             _ => Err("it has more than one node.py, main.go or src/main.rs: keep one".into()),
         }
@@ -120,10 +123,15 @@ mod tests {
     #[test]
     fn source_files_become_utf_8_and_other_files_stay() {
         let folder = tempfile::tempdir().unwrap();
-        let files = [("node.py", &b"\xff\xfe#\0\xf6\0"[..]), ("raft.py", b"#\xf6"), ("table.bin", b"#\xf6")];
+        let files =
+            [("node.py", &b"\xff\xfe#\0\xf6\0"[..]), ("raft.py", b"#\xc3\xb6"), ("table.bin", b"#\xf6")];
         Sources(files.map(|(path, bytes)| (path.into(), bytes.into())).into()).write(folder.path()).unwrap();
         let read: Vec<_> = Sources::of_submission(folder.path()).unwrap().1.0.into_values().collect();
         assert_eq!(read, ["#ö".as_bytes(), "#ö".as_bytes(), b"#\xf6"]);
+
+        fs::write(folder.path().join("raft.py"), b"#\xf6").unwrap();
+        let error = Sources::of_submission(folder.path()).err().unwrap();
+        assert_eq!(error, "raft.py: line 1: invalid UTF-8; save the file as UTF-8");
     }
 
     #[test]

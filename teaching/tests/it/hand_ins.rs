@@ -105,17 +105,17 @@ fn the_manifests_of_a_repository_say_which_solution_is_meant() {
 }
 
 #[test]
-fn a_file_in_latin_1_or_utf_16_is_read_like_one_in_utf_8() {
+fn a_file_in_utf_16_is_read_like_one_in_utf_8_and_one_in_latin_1_is_refused() {
     let ping = ping();
     let text = "// Größe\r\nmod größe;";
     let utf16 =
         |text: &str, bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
     let marked = format!("\u{feff}{text}");
-    let mut files = vec![text.chars().map(|it| it as u8).collect(), marked.clone().into_bytes()];
-    files.extend(
-        [text, &marked].into_iter().flat_map(|it| [utf16(it, u16::to_le_bytes), utf16(it, u16::to_be_bytes)]),
-    );
-    for bytes in files {
+    let latin_1: Vec<u8> = text.chars().map(|it| it as u8).collect();
+    let problem = read("encodings", &ping, &[("solution.rs", &latin_1)]).unwrap_err();
+    assert_snapshot!(problem, @"solution.rs: line 1: invalid UTF-8; save the file as UTF-8");
+
+    for bytes in [utf16(&marked, u16::to_le_bytes), utf16(&marked, u16::to_be_bytes), marked.into_bytes()] {
         let problem = read("encodings", &ping, &[("solution.rs", &bytes)]).unwrap_err();
         insta::allow_duplicates! {
             assert_snapshot!(problem, @"src/solution.rs:2: a solution may not have the word `mod`: it may use only its arguments, `core` and `alloc`. Put unit tests into `#[cfg(test)] mod tests { … }` at the top level of the file");

@@ -84,7 +84,7 @@ fn all_integers_fit_i32(value: &Value) -> bool {
 }
 
 fn read(path: &Path) -> Result<String, TlaError> {
-    fs::read_to_string(path).map_err(|source| TlaError::Files { path: path.to_owned(), source })
+    synod_cli_encoding::read(path).map_err(|source| TlaError::Files { path: path.to_owned(), source })
 }
 
 fn write(path: &Path, text: &str) -> Result<(), TlaError> {

@@ -1,8 +1,8 @@
 //! Streams the JSON objects of a program's log for validation against a spec, each with the number of the
 //! line in which it begins.
 //!
-//! An object may span lines, and the log may be one array. The text is UTF-8 or UTF-16, with any line
-//! endings. A logger's output may also have plain text between and before the objects.
+//! An object may span lines, and the log may be one array. The text may have any line endings. A logger's
+//! output may also have plain text between and before the objects.
 use std::{
     io::{self, BufReader, Cursor, Read},
     iter::Peekable,
@@ -10,12 +10,13 @@ use std::{
 
 use serde::Deserialize;
 use serde_json::{Deserializer, Map, Value as Json};
+use synod_cli_encoding::Reader;
 
 use super::LogError;
 
 pub(super) const EXAMPLE: &str = r#"{"action": "Acquire", "args": ["ann"], "state": {"token": 4}}"#;
 
-type Bytes<'a> = Box<dyn Iterator<Item = io::Result<u8>> + 'a>;
+type Bytes<'a> = io::Bytes<BufReader<Reader<BufReader<Box<dyn Read + 'a>>>>>;
 pub(super) type Object = Map<String, Json>;
 
 /// The number of lines of some kind, and the first of them.
@@ -54,18 +55,14 @@ impl<'a> Objects<'a> {
     pub(super) fn new(mut log: Box<dyn Read + 'a>, allows_text: bool) -> Result<Self, LogError> {
         let mut head = Vec::new();
         log.by_ref().take(2).read_to_end(&mut head)?;
-        let bytes: Bytes<'a> = Box::new(BufReader::new(Cursor::new(head.clone()).chain(log)).bytes());
-        // UTF-16 begins with a byte order mark, or with an ASCII character whose other byte is zero.
-        let bytes = match head[..] {
-            [0xff, 0xfe] | [1..=0x7f, 0] => from_utf16(bytes, u16::from_le_bytes),
-            [0xfe, 0xff] | [0, 1..=0x7f] => from_utf16(bytes, u16::from_be_bytes),
-            [0x1f, 0x8b] => {
-                return Err(bad_line(1, "the log is gzipped; decompress it, for example with `zcat`"));
-            }
-            _ => bytes,
-        };
+        if head == [0x1f, 0x8b] {
+            return Err(bad_line(1, "the log is gzipped; decompress it, for example with `zcat`"));
+        }
+
+        let log: Box<dyn Read + 'a> = Box::new(Cursor::new(head).chain(log));
         Ok(Objects {
-            bytes: bytes.peekable(),
+            // Only a `BufReader` yields single bytes quickly.
+            bytes: BufReader::new(Reader::new(BufReader::new(log))).bytes().peekable(),
             previous_byte: 0,
             line: 1,
             is_in_array: false,
@@ -77,6 +74,15 @@ impl<'a> Objects<'a> {
     }
 
     pub(super) fn next(&mut self) -> Result<Option<(u64, Object)>, LogError> {
+        self.next_object().map_err(|error| match error {
+            LogError::Unreadable(why) if why.kind() == io::ErrorKind::InvalidData => {
+                bad_line(self.line, why.to_string())
+            }
+            other => other,
+        })
+    }
+
+    fn next_object(&mut self) -> Result<Option<(u64, Object)>, LogError> {
         loop {
             let byte = self.next_byte()?;
             // Plain text may begin with a bracket too, as `[INFO]` and Node's `{ a: 1 }` do.
@@ -190,20 +196,4 @@ impl Read for Objects<'_> {
 
 fn bad_line(line: u64, why: impl Into<String>) -> LogError {
     LogError::BadLine { line, why: why.into() }
-}
-
-/// Converts UTF-16 to UTF-8. JSON has non-ASCII characters only in strings, so a surrogate becomes an escape,
-/// which the parser checks.
-fn from_utf16(mut bytes: Bytes<'_>, decode_unit: fn([u8; 2]) -> u16) -> Bytes<'_> {
-    let units = std::iter::from_fn(move || {
-        let first = bytes.next()?;
-        Some(first.and_then(|first| Ok(decode_unit([first, bytes.next().unwrap_or(Ok(0))?]))))
-    });
-    Box::new(units.flat_map(|unit| match unit {
-        Ok(unit) => {
-            let text = char::from_u32(unit.into()).map_or_else(|| format!("\\u{unit:04x}"), String::from);
-            text.bytes().map(Ok).collect()
-        }
-        Err(error) => vec![Err(error)],
-    }))
 }

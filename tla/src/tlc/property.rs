@@ -3,7 +3,7 @@
 //! TLC names a violated invariant. It names an action property only if its definition is a single `[][A]_v`.
 //! For a definition with several parts, such as `Refines == A!Init /\ [][A!Next]_v`, it gives the part's
 //! location. TLC 2.15 does not say which temporal property failed, and current versions do.
-use std::{fs, path::Path};
+use std::path::Path;
 
 /// Returns the name of the violated property, as far as it can be known.
 ///
@@ -35,7 +35,7 @@ fn properties(cfg: &str) -> Vec<&str> {
 fn definition_at(place: &str, folder: &Path) -> Option<String> {
     let (line, rest) = place.strip_prefix("line ")?.split_once(',')?;
     let (_, module) = rest.rsplit_once(" of module ")?;
-    let text = fs::read_to_string(folder.join(format!("{module}.tla"))).ok()?;
+    let text = synod_cli_encoding::read(folder.join(format!("{module}.tla"))).ok()?;
     let before: Vec<&str> = text.lines().take(line.parse().ok()?).collect();
     before.into_iter().rev().find_map(|line| {
         let (head, _) = line.split_once("==")?;
@@ -56,7 +56,7 @@ mod tests {
     fn a_property_is_named_whatever_tlc_calls_it() {
         let specs = checkout_specs();
         let folder = specs.folder().join("atomic-commit");
-        let spec = fs::read_to_string(folder.join("TwoPhase.tla")).expect("it is there");
+        let spec = std::fs::read_to_string(folder.join("TwoPhase.tla")).expect("it is there");
         let line = 1 + spec.lines().position(|line| line.starts_with("Refines ==")).expect("it refines");
         let place = format!("line {line}, col 23 to line {line}, col 41 of module TwoPhase");
         let name = |reported: Option<&str>, cfg| name_of(reported, cfg, &folder);

@@ -2,7 +2,9 @@
 //!
 //! As in TLC, a module is a file beside the root, or else a further module in the root's file, or else one of
 //! the built-in `library`.
-use std::{fs, path::Path, sync::Arc};
+use std::{io, path::Path, sync::Arc};
+
+use synod_cli_encoding::InLine;
 
 use super::{
     Location, Modules, SpecError, first_line_of, library, scope,
@@ -86,12 +88,11 @@ impl Reader<'_> {
 /// Returns the name and the text of a file.
 pub(super) fn read(path: &Path) -> Result<(Arc<str>, String), SpecError> {
     let at = first_line_of(path);
-    let bytes =
-        fs::read(path).map_err(|error| at.unsupported(format!("a file that cannot be read ({error})")))?;
-    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
-        return Err(at.invalid("this file is in UTF-16, which TLC cannot read either; save it as UTF-8"));
+    match crate::cfg::read_text(path).map_err(io::Error::downcast) {
+        Ok(text) => Ok((at.file, text)),
+        Err(Ok(InLine { line, error })) => Err(Location { line: line as _, ..at }.invalid(error.to_string())),
+        Err(Err(error)) => Err(at.unsupported(format!("a file that cannot be read ({error})"))),
     }
-    Ok((at.file, crate::cfg::normalised_text(&bytes)))
 }
 
 fn parse_file(path: &Path, file: &Arc<str>, text: &str) -> Result<Module, SpecError> {

@@ -311,7 +311,7 @@ impl<'a> Lexer<'a> {
             let letter = match letter {
                 '"' if is_supported => return Ok(self.take(TokenKind::Text, offset + 1, &text)),
                 '"' => {
-                    let what = "a string with an unknown escape, or bytes that are not UTF-8";
+                    let what = "a string with an unknown escape";
                     return Ok(self.take(TokenKind::Unsupported, offset + 1, what));
                 }
                 '\\' => match letters.next() {
@@ -320,7 +320,7 @@ impl<'a> Lexer<'a> {
                     Some((_, 'r')) => Some('\r'),
                     other => other.map(|(_, letter)| letter).filter(|letter| ['"', '\\'].contains(letter)),
                 },
-                _ => Some(letter).filter(|letter| *letter != char::REPLACEMENT_CHARACTER),
+                _ => Some(letter),
             };
             match letter {
                 Some(letter) => text.push(letter),

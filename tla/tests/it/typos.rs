@@ -151,25 +151,25 @@ fn a_definition_that_cannot_be_read_is_refused_only_if_it_is_used() {
 }
 
 #[test]
-fn a_file_in_utf_16_is_refused_with_a_remedy() {
+fn a_file_in_latin_1_is_refused_with_a_remedy() {
     let specs = empty_spec_dir();
     let [tla, cfg] = [("M.tla", &*module_with_line("")), ("M.cfg", "INIT Init NEXT Next")]
         .map(|(name, text)| specs.write(name, text).expect("it can be written"));
     let mut errors = Vec::new();
     for file in [&cfg, &tla] {
-        let text = format!("\u{feff}{}", std::fs::read_to_string(file).expect("it is there"));
-        std::fs::write(file, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>())
-            .expect("it can be written");
+        let text = std::fs::read(file).expect("it is there");
+        std::fs::write(file, [b"\n\\* caf\xE9\n", &text[..]].concat()).expect("it can be written");
         let error = Module { tla: tla.clone(), cfg: cfg.clone() }
             .check(Some(Engine::TlaChecker))
             .expect_err("it is not read")
             .to_string();
         assert!(error.starts_with(&*file.to_string_lossy()), "{error}");
         errors.push(redacted(&error));
+        std::fs::write(file, text).expect("it can be written");
     }
     assert_snapshot!(errors.join("\n"), @"
-    [dir]/M.cfg:1: this file is in UTF-16, which TLC cannot read either; save it as UTF-8
-    [dir]/M.tla:1: this file is in UTF-16, which TLC cannot read either; save it as UTF-8
+    [dir]/M.cfg: it cannot be read: line 2: invalid UTF-8; save the file as UTF-8
+    [dir]/M.tla:2: invalid UTF-8; save the file as UTF-8
     ");
 }
 

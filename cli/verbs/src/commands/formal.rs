@@ -18,7 +18,7 @@ use clap::Args;
 use indicatif::ProgressBar;
 use serde_json::Value;
 
-use super::{check::progress, grouped, interruptible, open};
+use super::{check::progress, grouped, interruptible, open_bytes};
 use crate::{
     args::{bytes, integer_in},
     exit::Exit,
@@ -161,10 +161,9 @@ fn mistake_in(path: &Path, error: &dyn Display) -> Failure {
     Failure::usage(anyhow!("{}, {error}", path.display()))
 }
 
-/// Reads UTF-8, UTF-16 with a byte order mark, or Latin-1, which ProM and older editors write.
 fn read_model(path: &Path) -> Result<String, Failure> {
     let mut bytes = Vec::new();
-    let read = open(path)?.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes);
+    let read = open_bytes(path)?.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes);
     read.map_err(|error| Failure::environment(anyhow!("{} cannot be read: {error}", path.display())))?;
     if bytes.len() as u64 > MAX_FILE_BYTES {
         return Err(Failure::usage(anyhow!(
@@ -173,5 +172,5 @@ fn read_model(path: &Path) -> Result<String, Failure> {
             ByteSize(MAX_FILE_BYTES)
         )));
     }
-    Ok(super::decoded(bytes))
+    synod_cli_encoding::decode(bytes).map_err(|error| mistake_in(path, &error))
 }

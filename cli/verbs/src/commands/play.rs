@@ -280,14 +280,13 @@ fn lost_violation(subject: &Subject, found: &Counterexample) -> Option<String> {
 
 /// Returns the replay file embedded in a timeline, or `None` if the file is not an HTML page.
 fn replay_in_timeline(file: &Path) -> Result<Option<String>, Failure> {
-    let mut bytes = Vec::new();
+    let mut page = String::new();
     // A read error is ignored here, because the reader of replay files reports it.
     let mut input = open(file)?;
     let is_page = input.fill_buf().is_ok_and(|first| first.starts_with(b"<"));
-    if !is_page || input.read_to_end(&mut bytes).is_err() {
+    if !is_page || input.read_to_string(&mut page).is_err() {
         return Ok(None);
     }
-    let page = String::from_utf8_lossy(&bytes);
     if page.contains(synod_cli_debugger::LAB_PLAY_COMMAND) {
         return Err(Failure::usage(anyhow::anyhow!(
             "{}: this is a run of a student's code, which this program lacks; use `cargo lab play` in the lab's project",

@@ -1,6 +1,5 @@
 //! `synod sweep`: runs many seeds, each with a cluster and faults of its own, and shrinks the runs that fail.
 use std::{
-    fs,
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -464,7 +463,7 @@ fn merge(args: &SweepArgs) -> Result<Exit, Failure> {
 
 fn tally_of(path: &Path) -> anyhow::Result<(Tally, Option<Coverage>)> {
     let refuse = |why: String| anyhow::anyhow!("{}: {why}", path.display());
-    let text = fs::read_to_string(path).map_err(|error| refuse(unreadable(path, &error)))?;
+    let text = synod_cli_encoding::read(path).map_err(|error| refuse(unreadable(path, &error)))?;
     let value: serde_json::Value = serde_json::from_str(&text)
         .map_err(|error| refuse(format!("it is not a sweep report, or it was cut short ({error})")))?;
     match value["schema"].as_str() {

@@ -122,7 +122,10 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
         .map_err(|error| Failure::environment(anyhow::anyhow!("{}: {error}", path.display())))?;
     let file = first_line.as_slice().chain(file);
 
-    if args.files.len() > 1 || !is_own_trace(&first_line) {
+    // A log may be gzipped, so its bytes must stay as they are. The reader reports invalid ones later.
+    let mut header = Vec::new();
+    let _ = synod_cli_encoding::Reader::new(&first_line[..]).read_to_end(&mut header);
+    if args.files.len() > 1 || !is_own_trace(&header) {
         return program::merge(args, file);
     }
     if args.regex.is_some() || args.execution.is_some() || args.layout.is_some() || !args.field.is_empty() {
@@ -136,14 +139,14 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
             "--html and --svg read a trace twice; give it as a file"
         )));
     }
-    own_trace(args, file)
+    own_trace(args, synod_cli_encoding::Reader::new(file))
 }
 
 fn open_input(path: &Path) -> Result<Box<dyn BufRead>, Failure> {
     if is_stdin(path) {
         return Ok(Box::new(io::BufReader::new(io::stdin())));
     }
-    Ok(Box::new(open(path)?))
+    Ok(Box::new(super::open_bytes(path)?))
 }
 
 fn is_stdin(path: &Path) -> bool {
@@ -160,7 +163,7 @@ fn is_own_trace(first_line: &[u8]) -> bool {
 fn own_trace(args: &TraceArgs, file: impl BufRead) -> Result<Exit, Failure> {
     let path = &args.files[0];
     let unreadable = |error: TraceFileError| {
-        let is_environment = matches!(error, TraceFileError::Read { .. });
+        let is_environment = matches!(&error, TraceFileError::Read { source, .. } if source.kind() != io::ErrorKind::InvalidData);
         let error = anyhow::Error::new(error).context(path.display().to_string());
         if is_environment { Failure::environment(error) } else { Failure::usage(error) }
     };

@@ -5,7 +5,7 @@
 //! had a fault outside the algorithm's assumptions, which makes a rejection inconclusive.
 use std::{
     fs::File,
-    io::{BufReader, Read},
+    io::{BufRead, BufReader, ErrorKind, Read},
     path::Path,
 };
 
@@ -13,6 +13,7 @@ use anstream::println;
 use anyhow::anyhow;
 use clap::{Arg, Command, builder::TypedValueParser};
 use serde_json::Value as Json;
+use synod_cli_encoding::Reader;
 use synod_tla::{Followed, SpecDir, export_for_tlc, follow};
 
 use synod_lab_core::{Entry, Spec, conform::recorded::Recorded};
@@ -75,11 +76,20 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
         )));
     };
 
-    let recorded = File::open(trace)
-        .map_err(|error| format!("cannot be opened ({error}); give the trace.jsonl that a run wrote"))
-        .and_then(|file| read(&mut BufReader::new(file), args.steps).map_err(|error| error.to_string()));
+    let name = trace.display();
+    let file = File::open(trace).map_err(|error| {
+        Failure::environment(anyhow!(
+            "{name}: cannot be opened ({error}); give the trace.jsonl that a run wrote"
+        ))
+    })?;
+    let mut text = Reader::new(BufReader::new(file));
     let Recorded { nodes, constants, actions, left_out_from } =
-        recorded.map_err(|error| Failure::environment(anyhow!("{}: {error}", trace.display())))?;
+        read(&mut text, args.steps).map_err(|error| {
+            // The reader repeats its error, which tells invalid bytes from any other failure.
+            let is_invalid = text.fill_buf().is_err_and(|why| why.kind() == ErrorKind::InvalidData);
+            let error = anyhow!("{name}: {error}");
+            if is_invalid { Failure::usage(error) } else { Failure::environment(error) }
+        })?;
     let (numbers, events): (Vec<u64>, Vec<Json>) = actions.into_iter().unzip();
 
     let template = "{spinner} {elapsed_precise} {pos} of {len} actions validated";
@@ -139,8 +149,9 @@ fn lacks_header(path: &Path) -> bool {
     // A pipe can be read only once.
     path.is_file()
         && File::open(path).is_ok_and(|file| {
-            let mut values = serde_json::Deserializer::from_reader(BufReader::new(file.take(MAX_BYTES)))
-                .into_iter::<Json>();
+            let mut values =
+                serde_json::Deserializer::from_reader(Reader::new(BufReader::new(file.take(MAX_BYTES))))
+                    .into_iter::<Json>();
             !matches!(values.next(), Some(Ok(first)) if first.get("schema").is_some())
         })
 }

@@ -1,5 +1,4 @@
-//! Reads a file as text, whether it is gzipped or in UTF-16, with a byte order mark, and with any line
-//! endings.
+//! Reads a history or a log as text. It may be gzipped, and have any line endings.
 use std::{
     fs,
     io::{self, Read},
@@ -18,22 +17,21 @@ pub(super) fn read(path: &Path) -> Result<String, Refusal> {
     } else {
         bytes = fs::read(path).map_err(unreadable)?;
     }
-    let bytes = unpacked(bytes)?;
-    let text = match bytes[..] {
-        [0xFF, 0xFE, ..] => utf16(&bytes[2..], u16::from_le_bytes)?,
-        [0xFE, 0xFF, ..] => utf16(&bytes[2..], u16::from_be_bytes)?,
-        _ => String::from_utf8(bytes).map_err(|error| {
-            let good = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-            let line = good.iter().filter(|&&byte| byte == b'\n').count() + 1;
-            Refusal::NoText(format!("line {line}: invalid UTF-8; save the file as UTF-8"))
-        })?,
-    };
+    text_of(bytes)
+}
+
+/// Unpacks and decodes the contents of a file.
+pub(crate) fn text_of(bytes: Vec<u8>) -> Result<String, Refusal> {
+    let text = synod_cli_encoding::decode(unpacked(bytes)?).map_err(|error| match error.kind() {
+        io::ErrorKind::OutOfMemory => Refusal::TooLarge,
+        _ => Refusal::NoText(error.to_string()),
+    })?;
     // Spreadsheets save lines with this end alone if they are asked for the format of old Macintoshes.
     Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") })
 }
 
 /// Decompresses gzip, and refuses other packed formats by name.
-pub(crate) fn unpacked(mut bytes: Vec<u8>) -> Result<Vec<u8>, Refusal> {
+fn unpacked(mut bytes: Vec<u8>) -> Result<Vec<u8>, Refusal> {
     if bytes.starts_with(&[0x1F, 0x8B]) {
         bytes = unzipped(&bytes).map_err(|error| match error.kind() {
             io::ErrorKind::OutOfMemory => Refusal::TooLarge,
@@ -68,13 +66,4 @@ fn unzipped(bytes: &[u8]) -> io::Result<Vec<u8>> {
     let mut unzipped = Vec::new();
     MultiGzDecoder::new(bytes).read_to_end(&mut unzipped)?;
     Ok(unzipped)
-}
-
-fn utf16(bytes: &[u8], unit: impl Fn([u8; 2]) -> u16) -> Result<String, Refusal> {
-    let units = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]]));
-    char::decode_utf16(units).collect::<Result<String, _>>().map_err(|_| {
-        Refusal::NoText(
-            "it has a UTF-16 byte order mark, but is not valid UTF-16; save the file as UTF-8".to_owned(),
-        )
-    })
 }

@@ -3,7 +3,6 @@
 //! A variable that is a function of nodes, such as `role` of `Server`, is split among their lanes. The acting
 //! node is inferred: it is an argument of the action whose variables changed, or that a new message names as
 //! its sender.
-use std::fs;
 
 use anstream::eprintln;
 use serde_json::{Map, Value as Json};
@@ -268,7 +267,7 @@ fn handled(trace_state: &State, before: &[State]) -> Option<Handled> {
 
 /// Returns the names of the invariants in the model's cfg, in its order.
 fn invariants(specs: &SpecDir, model: &Model) -> Vec<String> {
-    let cfg = fs::read_to_string(specs.module(model).cfg).unwrap_or_default();
+    let cfg = synod_cli_encoding::read(specs.module(model).cfg).unwrap_or_default();
     let mut names = Vec::new();
     let mut is_invariant = false;
     for word in cfg.lines().filter_map(|line| line.split("\\*").next()).flat_map(str::split_whitespace) {

@@ -1,7 +1,6 @@
 //! The options of `synod maelstrom test`, and their limits.
 use std::{
     ffi::OsString,
-    fs,
     ops::RangeInclusive,
     path::{self, PathBuf},
     time::Duration,
@@ -291,17 +290,19 @@ impl TestArgs {
 
     pub(super) fn test(&self) -> Result<Test, String> {
         let names =
-            self.nodes_file.as_ref().map_or(Ok(String::new()), |path| match fs::read_to_string(path) {
-                Ok(names) if !names.trim().is_empty() => Ok(names),
-                read => {
-                    let why = read.map_or_else(|error| error.to_string(), |_| "it is empty".into());
-                    Err(format!(
-                        "--nodes-file {}: {why}; give a file with a name on each line",
-                        path.display()
-                    ))
+            self.nodes_file.as_ref().map_or(Ok(String::new()), |path| {
+                match synod_cli_encoding::read(path) {
+                    Ok(names) if !names.trim().is_empty() => Ok(names),
+                    read => {
+                        let why = read.map_or_else(|error| error.to_string(), |_| "it is empty".into());
+                        Err(format!(
+                            "--nodes-file {}: {why}; give a file with a name on each line",
+                            path.display()
+                        ))
+                    }
                 }
             })?;
-        let mut test = self.program.test_with(names.trim_start_matches('\u{feff}'), self.models.clone())?;
+        let mut test = self.program.test_with(&names, self.models.clone())?;
         test.timing = self.timing.unwrap_or(Timing::Seeded);
         test.waits_for_init = true;
         let (count, each) =

@@ -21,12 +21,7 @@ use super::{
     report::{may_be_misread, report},
     write_order,
 };
-use crate::{
-    commands::{decoded, grouped},
-    exit::Exit,
-    failure::Failure,
-    film, lin,
-};
+use crate::{commands::grouped, exit::Exit, failure::Failure, film, lin};
 
 /// Without `--steps`, a picture has this many steps.
 const DRAWN_STEPS: usize = 60;
@@ -71,32 +66,15 @@ fn read(reader: &mut Reader<'_>, path: &Path, mut file: impl Read, logs: &mut Lo
     let name = path.display().to_string();
     let mut bytes = Vec::new();
     file.read_to_end(&mut bytes).map_err(|error| Failure::environment(anyhow!("{name}: {error}")))?;
-    let bytes = lin::unpacked(bytes).map_err(|why| Failure::usage(anyhow!("{name}: {why}")))?;
-    let text = text_of(bytes);
+    let text = lin::text_of(bytes).map_err(|why| Failure::usage(anyhow!("{name}: {why}")))?;
     if super::is_own_trace(text.lines().next().unwrap_or_default().as_bytes()) {
         return Err(Failure::usage(anyhow!(
-            "{name} is a file of `synod run`, and not a log; give a trace alone, uncompressed and in UTF-8"
+            "{name} is a file of `synod run`, and not a log; give a trace alone and uncompressed"
         )));
     }
 
     logs.begin_file(name.clone());
     reader.read(text, logs).map_err(|error| Failure::usage(error.context(name)))
-}
-
-/// Decodes a log. One text in another encoding must not change the names in all other lines.
-fn text_of(bytes: Vec<u8>) -> String {
-    let text = if bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]) {
-        decoded(bytes)
-    } else {
-        String::from_utf8(bytes).unwrap_or_else(|error| {
-            error
-                .as_bytes()
-                .split_inclusive(|byte| *byte == b'\n')
-                .map(|line| decoded(line.to_vec()))
-                .collect()
-        })
-    };
-    if text.contains('\n') { text } else { text.replace('\r', "\n") }
 }
 
 fn no_events(logs: &Logs) -> Failure {

@@ -1,0 +1,177 @@
+//! Turns the bytes of a user's file into text. A file is in UTF-8, unless its byte order mark says UTF-16.
+//! The mark is not a part of the text.
+//!
+//! Invalid bytes are an error of the kind [`io::ErrorKind::InvalidData`], because replacing them could make
+//! two different values equal. The caller adds the name of the file.
+//!
+//! Only Synod's own crates use this one, and its interface may change.
+#![doc(hidden)]
+
+use std::{
+    error::Error,
+    fmt, fs,
+    io::{self, BufRead, Read},
+    path::Path,
+};
+
+use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8};
+
+/// Reads a whole file.
+///
+/// # Errors
+/// The file cannot be read, or has invalid bytes.
+pub fn read(path: impl AsRef<Path>) -> io::Result<String> {
+    decode(fs::read(path)?)
+}
+
+/// Decodes the contents of a file. Text in UTF-8 stays in its allocation.
+///
+/// # Errors
+/// There are invalid bytes. The error wraps an [`InLine`].
+pub fn decode(mut bytes: Vec<u8>) -> io::Result<String> {
+    let at_end_of = |valid: &[u8], error: io::Error| {
+        let line = 1 + valid.iter().filter(|byte| **byte == b'\n').count();
+        io::Error::new(error.kind(), InLine { line, error })
+    };
+
+    let (encoding, mark_length) = Encoding::for_bom(&bytes).unwrap_or((UTF_8, 0));
+    if encoding == UTF_8 {
+        bytes.drain(..mark_length);
+    } else {
+        let mut converted = Vec::new();
+        Reader::new(&bytes[..]).read_to_end(&mut converted).map_err(|error| at_end_of(&converted, error))?;
+        bytes = converted;
+    }
+    String::from_utf8(bytes)
+        .map_err(|error| at_end_of(&error.as_bytes()[..error.utf8_error().valid_up_to()], invalid(UTF_8)))
+}
+
+/// An error, and the line of the text at which it occurred.
+#[derive(Debug)]
+pub struct InLine {
+    /// The line, counted from 1.
+    pub line: usize,
+    /// What is wrong there, and the remedy.
+    pub error: io::Error,
+}
+
+impl fmt::Display for InLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}: {}", self.line, self.error)
+    }
+}
+
+impl Error for InLine {}
+
+/// Decodes a stream to UTF-8.
+///
+/// It yields all text before an invalid byte and fails only then, so a caller that counts lines knows the
+/// place. `encoding_rs_io` would replace such a byte.
+pub struct Reader<R> {
+    source: R,
+    decoder: Decoder,
+    buffer: Box<[u8]>,
+    /// `buffer[start..end]` is decoded, and not yet read.
+    start: usize,
+    end: usize,
+    /// Why the decoder has last stopped.
+    stop: DecoderResult,
+    is_source_empty: bool,
+}
+
+impl<R: BufRead> Reader<R> {
+    /// Wraps a source, and reads nothing yet.
+    pub fn new(source: R) -> Self {
+        Reader {
+            source,
+            decoder: UTF_8.new_decoder(),
+            buffer: vec![0; 1 << 15].into(),
+            start: 0,
+            end: 0,
+            stop: DecoderResult::InputEmpty,
+            is_source_empty: false,
+        }
+    }
+}
+
+impl<R: BufRead> BufRead for Reader<R> {
+    fn fill_buf(&mut self) -> io::Result<&[u8]> {
+        while self.start == self.end {
+            match self.stop {
+                DecoderResult::Malformed(..) => return Err(invalid(self.decoder.encoding())),
+                DecoderResult::InputEmpty if self.is_source_empty => break,
+                _ => {}
+            }
+
+            let bytes = self.source.fill_buf()?;
+            self.is_source_empty = bytes.is_empty();
+            let (stop, read, written) =
+                self.decoder.decode_to_utf8_without_replacement(bytes, &mut self.buffer, bytes.is_empty());
+            self.source.consume(read);
+            (self.stop, self.start, self.end) = (stop, 0, written);
+        }
+        Ok(&self.buffer[self.start..self.end])
+    }
+
+    fn consume(&mut self, amount: usize) {
+        self.start = self.end.min(self.start + amount);
+    }
+}
+
+impl<R: BufRead> Read for Reader<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let read = self.fill_buf()?.read(buffer)?;
+        self.consume(read);
+        Ok(read)
+    }
+}
+
+fn invalid(encoding: &'static Encoding) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("invalid {}; save the file as UTF-8", encoding.name()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::BufReader;
+
+    use super::*;
+
+    fn utf16(text: &str, unit: fn(u16) -> [u8; 2]) -> Vec<u8> {
+        format!("\u{feff}{text}").encode_utf16().flat_map(unit).collect()
+    }
+
+    #[test]
+    fn the_text_is_the_same_wherever_a_stream_is_cut() {
+        for text in [String::new(), "a".into(), "é€😀\r\n".repeat(4_000)] {
+            let marked = format!("\u{feff}{text}").into_bytes();
+            for bytes in
+                [text.clone().into(), marked, utf16(&text, u16::to_le_bytes), utf16(&text, u16::to_be_bytes)]
+            {
+                for capacity in [1, 7, 1 << 20] {
+                    let reader = Reader::new(BufReader::with_capacity(capacity, &bytes[..]));
+                    assert!(io::read_to_string(reader).expect("it is valid") == text, "{capacity}");
+                }
+                assert!(decode(bytes).expect("it is valid") == text);
+            }
+        }
+    }
+
+    #[test]
+    fn invalid_bytes_fail_after_the_text_before_them() {
+        let wide = utf16("a\nb", u16::to_le_bytes);
+        for (bytes, encoding) in [
+            (b"a\nb\xE9c\n".to_vec(), "UTF-8"),
+            (b"\xEF\xBB\xBFa\nb\xC3".to_vec(), "UTF-8"),
+            ([&wide[..], b"c"].concat(), "UTF-16LE"),
+            ([&wide[..], b"\x00\xD8c\x00"].concat(), "UTF-16LE"),
+        ] {
+            let message = format!("invalid {encoding}; save the file as UTF-8");
+            let mut reader = Reader::new(&bytes[..]);
+            let mut text = Vec::new();
+            assert_eq!(reader.read_to_end(&mut text).expect_err("it is invalid").to_string(), message);
+            assert_eq!(text, b"a\nb");
+            assert!(reader.fill_buf().is_err(), "a caller that reads on must not skip the bytes");
+            assert_eq!(decode(bytes).expect_err("it is invalid").to_string(), format!("line 2: {message}"));
+        }
+    }
+}
