@@ -28,7 +28,7 @@ jobs:
       # The image has Chrome. The test replays an export with a program that has Raft alone.
       - run: scripts/playground-e2e --site target/book/playground
         env:
-          SYNOD: cargo run --quiet --profile quick --package synod-cli-quick --features program,synod-lab/raft --
+          SYNOD: cargo run --quiet --profile quick --package synod-cli --no-default-features --features synod-lab/raft --
       - uses: actions/upload-pages-artifact@v5
         with:
           path: target/book

@@ -1,4 +1,4 @@
-# Runs CI with the checks that take hours: all labs, the large TLC models, all mutants, Wine, and the check of the public API.
+# Runs CI with the checks that take hours: all labs, the large TLC models, all mutants and Wine.
 name: Weekly
 
 on:
@@ -14,7 +14,7 @@ concurrency:
 
 jobs:
   all:
-    # The image has what .ci/run needs, and libssl-dev for the feature `tls`.
+    # The image has what .ci/run needs.
     runs-on: ubuntu-24.04
     # GitHub allows no more, so each of the longest steps has a job of its own.
     timeout-minutes: 360
@@ -30,10 +30,6 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # `cargo x api` compares with an earlier commit.
-          fetch-depth: 0
           persist-credentials: false
       - run: rustup toolchain install --no-self-update
-      - run: cargo install --locked cargo-semver-checks@0.51.0
-        if: startsWith(matrix.steps, '--skip')
       - run: .ci/run --all ${{ matrix.steps }}

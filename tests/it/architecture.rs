@@ -265,7 +265,6 @@ const RULES: &[Rule] = &[
         "the subcommands take the list of algorithms at run time, so they compile beside the lab crates",
     ),
     rule("cli", &[PARTS, "lab", "cli-verbs"], ANY, "the program hands the list to the subcommands"),
-    rule("cli-quick", &["lab", "cli-verbs"], &[], "it is the program with fewer features"),
     rule(
         "synod",
         &[PARTS, FAMILY_LABS, "lab", "lab-library", "cli"],

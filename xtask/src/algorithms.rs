@@ -50,22 +50,17 @@ impl Algorithms {
         let exports = arguments.iter().any(|word| word == "--otlp" || word.starts_with("--otlp="));
         let mut command = cargo_run(&match verb {
             "run" if exports => "--profile dev --bin synod".to_owned(),
-            "run" => format!("--profile quick {}", quick_program_with(feature)),
-            _ => format!("--profile release {}", program_with(feature)),
+            "run" => format!("--profile quick {}", program_with(feature)),
+            _ => format!("--profile release {},otlp,stateright", program_with(feature)),
         });
         command.args([verb, name]).args(arguments);
         Ok(command)
     }
 }
 
-/// Cargo's options for a `synod` that has one family of algorithms.
+/// Cargo's options for a `synod` that has one family of algorithms, no exporter of spans and no stateright.
 pub fn program_with(feature: &str) -> String {
     format!("--package synod-cli --no-default-features --features synod-lab/{feature}")
-}
-
-/// Returns the same for a `synod` that has no exporter of spans and no stateright.
-pub fn quick_program_with(feature: &str) -> String {
-    format!("--package synod-cli-quick --features program,synod-lab/{feature}")
 }
 
 #[cfg(test)]
@@ -94,8 +89,8 @@ mod tests {
     fn a_verb_gets_its_profile_and_one_feature() {
         let list = "list! {\n    // \"old\" a [a] \"b\" B;\n    \"f\" a [a, b] \"one\" A,\n \"two\" B;\n}\n";
         let algorithms = Algorithms::parse(list).unwrap();
-        let whole = "--package synod-cli --no-default-features --features synod-lab/f";
-        let quick = "--package synod-cli-quick --features program,synod-lab/f";
+        let whole = "--package synod-cli --no-default-features --features synod-lab/f,otlp,stateright";
+        let quick = "--package synod-cli --no-default-features --features synod-lab/f";
         for (verb, argument, profile, options) in [
             ("run", "--otlp-detail=all", "quick", quick),
             ("run", "--otlp", "dev", "--bin synod"),

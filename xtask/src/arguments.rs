@@ -7,7 +7,6 @@ pub(crate) enum Task {
     List,
     Ci(Vec<&'static Step>),
     Slow(Vec<String>),
-    Api,
     Fix,
     Comparison,
     Synod { verb: String, algorithm: String, arguments: Vec<String> },
@@ -30,7 +29,6 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Task,
         }),
         ["slow", "--", ..] => Ok(Task::Slow(arguments[2..].to_vec())),
         ["slow", ..] => Ok(Task::Slow(arguments[1..].to_vec())),
-        ["api"] => Ok(Task::Api),
         ["fix"] => Ok(Task::Fix),
         ["comparison"] => Ok(Task::Comparison),
         ["ci", "--list"] => Ok(Task::List),
@@ -64,8 +62,6 @@ fn select(options: &[&str]) -> Result<Vec<&'static Step>, String> {
 
 fn step_names(list: Option<&str>) -> Result<Vec<&'static str>, String> {
     let known = |name| {
-        // Released versions had these two steps for the slow tests.
-        let name = if matches!(name, "features" | "long") { "slow" } else { name };
         let step = STEPS.iter().chain(SCHEDULED_STEPS).find(|step| step.name == name);
         step.map(|step| step.name)
             .ok_or_else(|| format!("`{name}` is not a step of ci: see `cargo x ci --list`"))
@@ -97,13 +93,12 @@ mod tests {
 
     #[test]
     fn the_scheduled_steps_run_with_all_or_by_name() {
-        for name in ["all-labs", "all-tlc", "all-mutants", "api", "wine"] {
+        for name in ["all-labs", "all-tlc", "all-mutants", "wine"] {
             assert!(!steps("ci --skip test").contains(&name), "{name}");
             assert!(steps("ci --skip test --all").contains(&name), "{name}");
             assert_eq!(steps(&format!("ci --only {name}")), [name]);
         }
         assert!(steps("ci --all").starts_with(&steps("ci")));
-        assert_eq!(steps("ci --only features,long"), ["slow"]);
     }
 
     #[test]
@@ -117,9 +112,16 @@ mod tests {
 
     #[test]
     fn what_is_not_understood_is_refused() {
-        for line in
-            ["", "c", "ci --only", "ci --only fmt,fnt", "ci --skip fnt", "ci now", "api raft", "fix --ci"]
-        {
+        for line in [
+            "",
+            "c",
+            "ci --only",
+            "ci --only fmt,fnt",
+            "ci --skip fnt",
+            "ci now",
+            "comparison raft",
+            "fix --ci",
+        ] {
             let arguments = line.split(' ').filter(|word| !word.is_empty()).map(str::to_owned);
             assert!(parse(arguments).is_err(), "`{line}` was understood");
         }

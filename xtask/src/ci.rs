@@ -3,7 +3,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
-use synod_xtask::algorithms::quick_program_with;
+use synod_xtask::algorithms::program_with;
 
 use crate::{
     command::{Missing, built_for_tests, cargo, optimised, root, run_checked, rustfmt_of_labs, target},
@@ -87,11 +87,6 @@ pub(crate) const SCHEDULED_STEPS: &[Step] = &[
         name: "playground",
         asks: "does Raft's playground compile to WebAssembly, and work in a browser? (needs Chromium)",
         run: playground,
-    },
-    Step {
-        name: "api",
-        asks: "do programs for the last release compile? (needs cargo-semver-checks)",
-        run: api,
     },
     Step {
         name: "release",
@@ -206,7 +201,7 @@ fn slow() -> Result<()> {
 fn alone() -> Result<()> {
     run_checked(&mut cargo("check --locked --package synod-protocol --package synod-raft"))?;
     run_checked(&mut cargo("clippy --locked --package synod-cli --no-default-features -- -D warnings"))?;
-    let quick = quick_program_with("raft");
+    let quick = program_with("raft");
     run_checked(&mut cargo(&format!("clippy --locked {quick} -- -D warnings")))?;
     // The tests run the whole program, so only this sees how a smaller one refuses. `determinism` uses the
     // same build. Exit code 10 means that something is missing, and 2 is a usage error.
@@ -239,10 +234,6 @@ fn mutants() -> Result<()> {
 
 fn all_mutants() -> Result<()> {
     run_checked(&mut Command::new(built_for_tests("synod-mutants")?))
-}
-
-fn api() -> Result<()> {
-    run_checked(&mut Command::new(built_for_tests("synod-api")?))
 }
 
 /// The small scopes are among the tests, and the large ones have a script of their own.

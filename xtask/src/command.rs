@@ -108,9 +108,6 @@ pub fn run_checked(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-/// The released name of [`run_checked`].
-pub use run_checked as must_hold;
-
 pub fn root() -> &'static Path {
     // Cargo does not build again after a checkout is moved or copied, so the folder that it names now comes
     // first.

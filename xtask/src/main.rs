@@ -36,8 +36,6 @@ Chores:
     --only a,b        these steps only
     --skip a,b        all but these steps
     --list            the steps, and what each of them asks
-  api                 fails if a program written for the last release may no longer compile (needs
-                      cargo-semver-checks; minutes)
   fix                 formats, and applies what clippy can mend by itself
   comparison          measures the algorithms side by side, and writes docs/comparison.md with its plots
   --help              this page
@@ -75,10 +73,6 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Mutants(arguments) => {
             let program = "--quiet --package synod-xtask --features mutants --bin synod-mutants";
             return command::hand_over(command::cargo_run(program).args(arguments));
-        }
-        Task::Api => {
-            let program = "--quiet --package synod-xtask --features api --bin synod-api";
-            return command::hand_over(&mut command::cargo_run(program));
         }
         Task::Fix => fix::run()?,
         Task::Comparison => {

@@ -4,6 +4,8 @@ mod run;
 mod faults;
 mod terminal;
 mod mapreduce;
+#[cfg(all(feature = "algorithms", unix))]
+mod maelstrom;
 mod new;
 #[cfg(feature = "algorithms")]
 mod bad_input;

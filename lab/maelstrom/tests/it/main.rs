@@ -8,6 +8,4 @@ mod services;
 mod faults;
 mod init;
 mod plans;
-#[cfg(unix)]
-mod command;
 mod check;

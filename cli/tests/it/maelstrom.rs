@@ -5,8 +5,6 @@ use insta::assert_snapshot;
 use serde_json::Value;
 use synod_tests_child::{Program, lines_labelled, redacted};
 
-use crate::node::empty_folder;
-
 // The exit codes are Maelstrom's.
 const EXIT_VALID: i32 = 0;
 const EXIT_INVALID: i32 = 1;
@@ -53,9 +51,13 @@ impl CommandResult {
     }
 }
 
+fn empty_folder(name: &str) -> PathBuf {
+    crate::folder(&format!("maelstrom-{name}"))
+}
+
 fn run_command(folder: PathBuf, words: &str) -> CommandResult {
-    let mut program = Program::new(env!("CARGO_BIN_EXE_synod-lab-maelstrom"));
-    let output = program.current_dir(&folder).args(words.split_whitespace()).output();
+    let mut program = Program::new(env!("CARGO_BIN_EXE_synod"));
+    let output = program.current_dir(&folder).arg("maelstrom").args(words.split_whitespace()).output();
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     CommandResult { code: output.status.code().unwrap(), text, folder }
 }
@@ -148,7 +150,7 @@ fn the_printed_command_replays_a_shrunk_failure() {
         return;
     }
     let run_printed_command = |result: &CommandResult, more: &str| {
-        let (_, words) = result.text.rsplit_once("again       cargo maelstrom ").unwrap();
+        let (_, words) = result.text.rsplit_once("again       synod maelstrom ").unwrap();
         run_command(result.folder.clone(), &words.replace(" -- ", &format!(" {more} -- ")))
     };
     let first = test_node_script("replay", "--node-count 2 --seed 5", &format!("{ANSWER_INIT}{SERVE_IDS}"));
@@ -292,10 +294,10 @@ fn a_closed_stdout_keeps_the_exit_code() {
     fs::write(folder.join("node.sh"), format!("{PRELUDE}{ANSWER_INIT}{SERVE_IDS}\n")).unwrap();
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
-    let mut program = Program::new(env!("CARGO_BIN_EXE_synod-lab-maelstrom"));
+    let mut program = Program::new(env!("CARGO_BIN_EXE_synod"));
     program
         .current_dir(folder)
-        .args(format!("{TEST_ARGS} --bin sh -- node.sh").split(' '))
+        .args(format!("maelstrom {TEST_ARGS} --bin sh -- node.sh").split(' '))
         .stdout(Stdio::from(writer));
     assert_eq!(program.output().status.code(), Some(0));
 }
