@@ -2,13 +2,12 @@
 
 import functools
 import posixpath
-from collections.abc import Iterable
 from html.parser import HTMLParser
 from pathlib import Path
 from urllib.parse import parse_qs, unquote, urlsplit
 
 from book_site import catalog
-from book_site.links import PLAYGROUND, page_of
+from book_site.links import PLAYGROUND
 
 
 @functools.cache
@@ -39,14 +38,7 @@ class Page(HTMLParser):
                 self.anchors.add(value)
 
 
-def released_links(root: Path) -> list[str]:
-    """Returns the addresses that earlier editions had, from the top of the site."""
-    lines = (root / "tests/released-links.txt").read_text(encoding="utf-8").splitlines()
-    rows = (line.split() for line in lines if line and not line.startswith("#"))
-    return [f"{page_of(page)}#{anchor}" for page, *anchors in rows for anchor in ("", *anchors)]
-
-
-def broken_links(out: Path, released: Iterable[str] = ()) -> list[str]:
+def broken_links(out: Path) -> list[str]:
     """Returns a line for each link that leads nowhere."""
     # Names are looked up in this set, because some file systems ignore case and web servers do not.
     files = {it.relative_to(out).as_posix() for it in out.rglob("*") if it.is_file()}
@@ -70,5 +62,4 @@ def broken_links(out: Path, released: Iterable[str] = ()) -> list[str]:
         return None if path in pages and unquote(url.fragment) in pages[path].anchors else "there is no such anchor"
 
     links = [(origin, link) for origin, page in pages.items() for link in dict.fromkeys(page.links)]
-    links += [("an earlier edition", link) for link in released]
     return [f"{origin}: {link}: {why}" for origin, link in links if (why := mistake(origin, link))]

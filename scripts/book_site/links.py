@@ -40,7 +40,6 @@ class Site:
     chapters: list[str]
     repository: str | None = None
     revision: str = "HEAD"
-    redirects: list[str] = field(default_factory=list)
     has_sources: bool = True
     published: set[str] = field(default_factory=set)
 
@@ -87,7 +86,7 @@ class Site:
             return between(chapter, PLAYGROUND) + fragment
         if path == "docs/SUMMARY.md":
             return between(chapter, "toc.html")
-        if path in self.chapters + self.redirects:
+        if path in self.chapters:
             return between(chapter, page_of(path)) + fragment if url.path else link
         if path not in self.files and not self.children(path):
             raise Wrong(f"the repository has no {path}")
@@ -105,7 +104,7 @@ class Site:
 
     def publish(self, path: str) -> str:
         """Adds a file, or a folder with all that it contains, to the site. Returns its place there."""
-        if path in self.chapters + self.redirects:
+        if path in self.chapters:
             return page_of(path)
         # GitHub Pages leaves out names that begin with a dot.
         plain = posixpath.normpath(f"source/{path}").replace("/.", "/dot-") + ".html"

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from book_site import Wrong, mdbook, moved
+from book_site import Wrong, mdbook
 from book_site.check import broken_links
 from book_site.links import MARKER, PLAYGROUND, Site, page_of
 
@@ -68,15 +68,6 @@ class Links(unittest.TestCase):
         for link in ("c.html", "B.html", "b.html#c", "#b", "/b.html", "../out/b.html", "b.html#a=1", "c.png"):
             self.write("out/a.html", f'<img src="{link}"><a href="b.html#b"><a href="playground/#a=1">')
             self.assertEqual([line.split(": ")[1] for line in broken_links(self.out)], [link])
-
-    def test_a_stub_redirects_each_old_anchor(self) -> None:
-        self.relinked("#π")
-        self.write("docs/a.md", f'{moved.MARKER}\n[A](../README.md)\n- <a id="b"></a>[B](../raft/README.md#π)\n')
-        self.assertEqual(moved.stubs(self.root, {*FILES, "docs/a.md"}), ["docs/a.md"])
-        moved.write_redirect(self.root, self.out, "docs/a.md")
-        self.assertIn('id="b" href="../raft/index.html#π"', (self.out / "docs/a.html").read_text(encoding="utf-8"))
-        broken = broken_links(self.out, ["docs/a.html#b", "docs/a.html#c"])
-        self.assertEqual([line.split(": ")[1] for line in broken], ["docs/a.html#c"])
 
     def test_pages_outside_the_contents_are_chapters_too(self) -> None:
         self.write("docs/SUMMARY.md", "[A](../README.md)\n")

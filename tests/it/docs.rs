@@ -144,23 +144,6 @@ fn pages_that_rust_sources_name_exist() {
     passes(rule, "raft/src/lib.rs", "//! See docs/glossary.md.");
 }
 
-/// Released programs print these paths, and other sites link to them.
-#[test]
-fn the_links_of_earlier_releases_still_work() {
-    let top = File { path: "released".into(), text: String::new() };
-    let list = read("tests/released-links.txt");
-    let mut broken = Vec::new();
-    for line in list.lines().filter(|line| !line.starts_with('#')) {
-        let (path, anchors) = line.split_once(' ').unwrap_or((line, ""));
-        let page = Page::parse(&read(path));
-        let lost = anchors.split_whitespace().filter(|anchor| !page.has_anchor(anchor));
-        broken.extend(lost.map(|anchor| format!("{path}#{anchor}")));
-        broken.extend(resolve_link(&top, path).is_err().then(|| path.to_owned()));
-    }
-    assert!(!list.is_empty(), "tests/released-links.txt is missing");
-    assert!(broken.is_empty(), "leave an `<a id=\"…\"></a>`, or a stub like docs/film.md, for {broken:#?}");
-}
-
 #[test]
 fn every_page_is_within_two_clicks_of_the_contents() {
     let Some(paths) = paths() else { return };
@@ -170,10 +153,7 @@ fn every_page_is_within_two_clicks_of_the_contents() {
     // The `tests` at the top is a crate, and any other holds test data.
     let is_page = |path: &&String| path.ends_with(".md") && !path.contains("/tests/");
     let pages = paths.iter().filter(is_page).filter(|path| !path.split('/').any(is_exempt));
-    let far: Vec<_> = pages
-        .filter(|page| !chapters.contains(page) && !linked.contains(page))
-        .filter(|page| !read(page).starts_with("<!-- moved -->"))
-        .collect();
+    let far: Vec<_> = pages.filter(|page| !chapters.contains(page) && !linked.contains(page)).collect();
     assert!(far.is_empty(), "docs/SUMMARY.md or one of its chapters must link to each of {far:#?}");
 }
 
