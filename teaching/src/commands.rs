@@ -219,16 +219,12 @@ pub(crate) fn check_vacant(folder: &Path) -> Result {
 impl LabArgs {
     /// Runs the subcommand. Returns `false` if points were lost, or a lab does not hold.
     ///
+    /// With a judge, an installed program grades open labs without Cargo. That program must have these
+    /// arguments under `lab`.
+    ///
     /// # Errors
     /// The arguments are invalid, a lab does not match the reference, or the environment fails.
-    pub fn run(&self, out: &mut dyn Write) -> Result<bool> {
-        self.run_with_judge(out, None)
-    }
-
-    /// Does the same in a program that has these arguments under `lab`. With a judge, an installed program
-    /// grades open labs without Cargo.
-    #[doc(hidden)]
-    pub fn run_with_judge(&self, out: &mut dyn Write, judge: Option<Judge>) -> Result<bool> {
+    pub fn run(&self, out: &mut dyn Write, judge: Option<Judge>) -> Result<bool> {
         self.run_in(&Checkout::open(self.path.as_deref())?, out, judge)
     }
 

@@ -32,11 +32,7 @@ struct Blank {
 }
 
 impl Giveaways {
-    /// An older checkout, which `--path` may name, lacks the file.
     pub(crate) fn read(checkout: &Checkout) -> Result<Giveaways> {
-        if !checkout.root().join(FILE).exists() {
-            return Ok(Giveaways::default());
-        }
         toml::from_str(&checkout.read(FILE)?).map_err(|error| Error::Usage(format!("{FILE}: {error}")))
     }
 

@@ -13,5 +13,5 @@ struct Cli {
 }
 
 fn main() -> ExitCode {
-    exit_code(Cli::parse().args.run(&mut io::stdout()))
+    exit_code(Cli::parse().args.run(&mut io::stdout(), None))
 }

@@ -93,8 +93,6 @@ mod otlp;
 pub mod otlp_json;
 mod text;
 
-mod compat;
-
 pub mod jaeger_json;
 
 #[cfg(any(feature = "grpc", feature = "real"))]

@@ -98,18 +98,6 @@ pub enum ExportError {
         /// The spans of earlier requests, which stay at the collector.
         accepted: u64,
     },
-    /// The collector accepted some spans and rejected others. Only [`Exporter::export`] returns this.
-    #[error("{endpoint} accepted {accepted} spans and rejected {rejected}: {why}")]
-    Rejected {
-        /// The collector's URL.
-        endpoint: String,
-        /// The number of lost spans. OTLP does not say which they are, and forbids a retry.
-        rejected: u64,
-        /// The collector's own explanation.
-        why: String,
-        /// The spans that stay at the collector.
-        accepted: u64,
-    },
     /// The operating system refused a thread or another resource.
     #[error("the exporter cannot start: {0}")]
     Runtime(#[source] std::io::Error),
@@ -225,21 +213,6 @@ impl Exporter {
             }
         }
         unreachable!("the waits come to an end")
-    }
-
-    /// Works like [`deliver`](Exporter::deliver), but a rejected span is an error. Returns the number of
-    /// spans.
-    ///
-    /// # Errors
-    /// Any but [`ExportError::BadEndpoint`].
-    pub fn export(&mut self, spans: &Spans, run_ends_at: SystemTime) -> Result<u64, ExportError> {
-        let Delivery { accepted, rejected, warnings, .. } = self.deliver(spans, run_ends_at)?;
-        if rejected == 0 {
-            return Ok(accepted);
-        }
-        let endpoint = self.target.endpoint();
-        let why = warnings.join("; ");
-        Err(ExportError::Rejected { endpoint, rejected, why, accepted })
     }
 
     /// Sends all spans, so that the run ends at `run_ends_at`: Jaeger's search looks at recent times only. A

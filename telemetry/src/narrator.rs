@@ -217,7 +217,7 @@ impl Verdict {
         Some(match note.reply? {
             Reply::Yes => Verdict::yes(),
             Reply::No(why) => {
-                Verdict { origin: Origin::of(&why), ..Verdict::no(crate::compat::short_reason(&why)) }
+                Verdict { origin: Origin::of(&why), ..Verdict::no(why.strip_prefix("it ").unwrap_or(&why)) }
             }
             Reply::Other(what) => Verdict::says(what),
         })

@@ -46,8 +46,7 @@ fn play(lesson: &Lesson, entries: &'static [Entry], root: &Path, report: &mut Re
         before = facts;
     }
 
-    for figure in lesson.labelled_figures().iter().filter(|it| !(it.labels.is_empty() && it.state.is_empty()))
-    {
+    for figure in lesson.figures.iter().filter(|it| !(it.labels.is_empty() && it.state.is_empty())) {
         if let Err(why) = crate::figure::draw(lesson, figure, entries) {
             report.judge(false, &format!("the figure {}: {why}", figure.file));
         }

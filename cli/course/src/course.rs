@@ -77,7 +77,7 @@ impl Course {
         files.push(Generated { path: Site::FIRST_PAGE.to_owned(), text: self.page(Site::FIRST_PAGE, &[])? });
 
         for lesson in &self.lessons {
-            for figure in &lesson.labelled_figures() {
+            for figure in &lesson.figures {
                 let wrong =
                     |why: &str| format!("{}: the figure {}: {why}", lesson.file.display(), figure.file);
                 let path = format!("{FIGURES}/{}", figure.file);

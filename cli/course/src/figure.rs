@@ -3,7 +3,7 @@ mod label;
 
 use std::collections::BTreeSet;
 
-use synod_cli_lessons::{LabelledFigure, Lesson};
+use synod_cli_lessons::{Figure, Lesson};
 use synod_lab_core::Entry;
 
 use self::label::Label;
@@ -11,11 +11,7 @@ use crate::{Generated, facts::execute};
 
 const UNREADABLE: &str = "the steps of this algorithm cannot be written as JSON";
 
-pub(crate) fn draw(
-    lesson: &Lesson,
-    figure: &LabelledFigure,
-    entries: &'static [Entry],
-) -> Result<String, String> {
+pub(crate) fn draw(lesson: &Lesson, figure: &Figure, entries: &'static [Entry]) -> Result<String, String> {
     let outcome = figure.outcome.map(|number| &lesson.outcomes[number - 1]);
     let steps = lesson.steps[..figure.to.unwrap_or(lesson.steps.len())]
         .iter()
@@ -39,7 +35,8 @@ pub(crate) fn draw(
     let film = session.film().ok_or(UNREADABLE)?;
     let mut diagram = film.diagram().narrow().steps(first, u64::MAX).title(lesson.title.to_string());
 
-    // Released lesson files have no labels or rows, and may leave out a message that does not occur.
+    // Teachers' lesson files have figures without labels or rows that leave out a message that does not
+    // occur, and these files must open.
     let is_labelled = !(figure.labels.is_empty() && figure.state.is_empty());
     let all_messages = diagram.messages();
     for name in &figure.without {
@@ -84,11 +81,11 @@ pub(crate) fn draw(
 /// # Errors
 /// A figure names a message, field or row that its run lacks, or has no step.
 pub fn figures(lesson: &Lesson, entries: &'static [Entry]) -> Result<Vec<Generated>, String> {
-    let generated = |figure: LabelledFigure| match draw(lesson, &figure, entries) {
-        Ok(text) => Ok(Generated { path: figure.file, text }),
+    let generated = |figure: &Figure| match draw(lesson, figure, entries) {
+        Ok(text) => Ok(Generated { path: figure.file.clone(), text }),
         Err(why) => Err(format!("{}: the figure {}: {why}", lesson.file.display(), figure.file)),
     };
-    lesson.labelled_figures().into_iter().map(generated).collect()
+    lesson.figures.iter().map(generated).collect()
 }
 
 fn one_of<'a>(name: &str, what: &str, names: impl Iterator<Item = &'a String>) -> Result<(), String> {

@@ -118,7 +118,7 @@ pub struct Outcome {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub struct LabelledFigure {
+pub struct Figure {
     pub file: String,
     pub from: Option<usize>,
     pub to: Option<usize>,
@@ -137,23 +137,6 @@ pub struct LabelledFigure {
     pub stages: bool,
 }
 
-/// A [`LabelledFigure`] without its labels and rows. This released type cannot gain a field.
-#[derive(Debug, Deserialize)]
-#[serde(from = "LabelledFigure")]
-pub struct Figure {
-    pub file: String,
-    pub from: Option<usize>,
-    pub to: Option<usize>,
-    pub outcome: Option<usize>,
-    pub without: Vec<String>,
-}
-
-impl From<LabelledFigure> for Figure {
-    fn from(LabelledFigure { file, from, to, outcome, without, .. }: LabelledFigure) -> Figure {
-        Figure { file, from, to, outcome, without }
-    }
-}
-
 impl Lesson {
     pub fn is_file(path: &Path) -> bool {
         path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
@@ -166,30 +149,6 @@ impl Lesson {
         lesson.validate().map_err(|why| format!("{}: {why}", file.display()))?;
         let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         Ok(Lesson { file: file.to_owned(), name, ..lesson })
-    }
-
-    /// Returns the figures, with the labels and rows that the lesson's file gives them.
-    pub fn labelled_figures(&self) -> Vec<LabelledFigure> {
-        #[derive(Default, Deserialize)]
-        struct File {
-            figure: Vec<LabelledFigure>,
-        }
-        // `read` has reported any mistake in the file, and a lesson that a program has made has no file.
-        let written = read_toml::<File>(&self.file).unwrap_or_default().figure;
-        let labelled = |figure: &Figure| {
-            let written = written.iter().find(|it| it.file == figure.file);
-            LabelledFigure {
-                file: figure.file.clone(),
-                from: figure.from,
-                to: figure.to,
-                outcome: figure.outcome,
-                without: figure.without.clone(),
-                labels: written.map(|it| it.labels.clone()).unwrap_or_default(),
-                state: written.map(|it| it.state.clone()).unwrap_or_default(),
-                stages: written.is_some_and(|it| it.stages),
-            }
-        };
-        self.figures.iter().map(labelled).collect()
     }
 
     /// Boots the lesson's cluster, with the settings of an outcome after its own.

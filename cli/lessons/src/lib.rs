@@ -8,7 +8,7 @@ mod lesson;
 mod link;
 mod playground;
 
-pub use lesson::{Figure, LabelledFigure, Lesson, Outcome, Step, Text};
+pub use lesson::{Figure, Lesson, Outcome, Step, Text};
 pub use link::{Link, percent_decoded};
 pub use playground::Playground;
 

@@ -43,8 +43,6 @@ pub use call::{Call, Outcome};
 pub use engine::scripted::{Held, Scripted};
 pub use engine::{Broken, Run, Traffic};
 pub use host::{Mode, Start};
-/// The released name of [`CheckedRun`].
-pub use investigate::CheckedRun as Judged;
 pub use investigate::{CheckedRun, Repeated, Report};
 pub use nemesis::{Fault, Nemesis};
 pub use network::Latency;

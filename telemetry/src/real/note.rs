@@ -55,18 +55,17 @@ impl ElectionNote {
                 // `Verdict::says` sets only the text, of which at most 100 characters are kept.
                 let verdict = |(yes, text): (&str, &str)| Verdict {
                     yes: yes.parse().ok(),
-                    ..Verdict::says(in_present_words(text).chars().take(100).collect::<String>())
+                    ..Verdict::says(text.chars().take(100).collect::<String>())
                 };
                 Some(ElectionNote::Answers(id, reply.map(verdict)))
             }
             ("leads" | "announces", Some((trace, rest))) => {
                 let span = SpanContext { trace: trace.parse().ok()?, span: id, is_sampled: true };
-                // Release c4c185c sends no title.
-                let (start, title) = rest.split_once(' ').unwrap_or((rest, "an election"));
-                let start = start.parse().ok()?;
                 if verb == "announces" {
-                    return Some(ElectionNote::Announces(span, start));
+                    return Some(ElectionNote::Announces(span, rest.parse().ok()?));
                 }
+                let (start, title) = rest.split_once(' ')?;
+                let start = start.parse().ok()?;
                 Some(ElectionNote::Leads(Outage {
                     root: span,
                     start,
@@ -75,14 +74,5 @@ impl ElectionNote {
             }
             _ => None,
         }
-    }
-}
-
-/// Rewords the refusals of release 80bb256, in which "its" refers to the candidate.
-fn in_present_words(verdict: &str) -> &str {
-    match verdict {
-        "no: its log is older" => "no: its own log is more up to date",
-        "no: its term is over" => "no: is in a later term",
-        _ => verdict,
     }
 }

@@ -87,8 +87,7 @@ impl BuildHasher for FastHasher {
 #[derive(Clone)]
 pub(super) struct SpanScope {
     pub(super) context: Context,
-    /// The parent of the packets' spans. `None` if the sender runs an earlier release, whose span ids do not
-    /// encode their root.
+    /// The parent of the packets' spans. `None` if the sender's span id does not encode its root.
     root: Option<u64>,
     headers: Option<Rc<Headers>>,
 }
@@ -133,8 +132,7 @@ impl SpanScope {
     }
 }
 
-/// The last byte is 0, because a peer of release c4c185c exports keys and values in a trace whose id ends
-/// with `ff`.
+/// The last byte is 0. All nodes must derive the same id for a call, also during a rolling upgrade.
 fn trace_id(high: u64, low: u64) -> u128 {
     u128::from(high) << 64 | u128::from(low << 8)
 }

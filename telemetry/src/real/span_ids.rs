@@ -9,8 +9,7 @@
 //!   packet   the same 38 bits              | 7 bits of the sender | 19 bits of a counter
 //! ```
 //!
-//! The check bits distinguish these ids from others, such as those of an earlier release, in 255 of 256
-//! cases.
+//! The check bits distinguish these ids from others in 255 of 256 cases.
 use synod_protocol::NodeId;
 
 use super::Context;

@@ -235,14 +235,6 @@ fn a_rejected_span_does_not_end_an_export() {
         assert_eq!(delivery.warnings, ["too old"], "said once");
         assert_received_run(&spans, &received.requests());
     }
-    // `export` returns an error instead, after it has sent everything.
-    let (received, address) = grpc_collector(script);
-    let mut exporter = Exporter::connect(&address.to_string()).expect("it listens");
-    let error = exporter.export(&spans, export_time());
-    let Err(ExportError::Rejected { rejected: 3, accepted, why, .. }) = error else { panic!("{error:?}") };
-    assert_eq!((accepted, &*why), (spans.count() as u64 - 3, "too old"));
-    assert_eq!(spans_in(&received.requests()), spans.count() as u64);
-    exporter.export(&spans, export_time()).expect("the collector rejects nothing more");
 }
 
 #[test]
@@ -331,7 +323,7 @@ fn something_that_does_not_speak_grpc_is_named_as_such() {
     let timeout = Timeouts { answer: Duration::from_millis(1), ..Timeouts::default() };
     let spans = sample_spans();
     let exported = Exporter::connect_within(&address.to_string(), timeout)
-        .and_then(|mut exporter| exporter.export(&spans, export_time()));
+        .and_then(|mut exporter| exporter.deliver(&spans, export_time()));
     let error = exported.expect_err("it takes connections and says nothing");
     assert!(matches!(error, ExportError::NoAnswer { accepted: 0, .. }), "{error:?}");
     assert_snapshot!(redacted_message(&error, address), @"http://[address]/ gave no answer within 1ms, after 0 spans; is this its gRPC port (4317 by default)?");

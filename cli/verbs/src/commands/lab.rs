@@ -42,7 +42,7 @@ pub(crate) struct LabArgs {
 /// # Errors
 /// The arguments are invalid, a lab does not match the reference, or the environment fails.
 pub(crate) fn lab(LabArgs { args }: &LabArgs) -> Result<Exit, Failure> {
-    match args.run_with_judge(&mut io::stdout(), Some(synod_teaching_open_judge::judge)) {
+    match args.run(&mut io::stdout(), Some(synod_teaching_open_judge::judge)) {
         Ok(true) => Ok(Exit::Holds),
         Ok(false) => Ok(Exit::Violated),
         Err(error) if error.is_of_the_machine() => Err(Failure::environment(error)),

@@ -18,7 +18,7 @@ use crate::narrator::Verdict;
 impl OpenSpans {
     /// Remembers the trace of a call whose root is at another node.
     pub(in crate::real) fn join_remote_call(&mut self, call: TraceKey, packet_scope: &SpanScope) {
-        // A packet names the root span of its trace, unless its sender runs an earlier release.
+        // A packet names the root span of its trace, unless its id fails the check bits.
         let Some(span) = packet_scope.root else { return };
         let scope = SpanScope { context: Context { span, ..packet_scope.context }, ..packet_scope.clone() };
         let name = String::new();
