@@ -13,6 +13,7 @@ mod traces;
 
 mod coordinator;
 mod coordinator_mishaps;
+mod coordinator_readme;
 mod coordinator_upgrade;
 mod database;
 mod managers;
