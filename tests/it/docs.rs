@@ -1,41 +1,10 @@
 //! The repository's rules for its Markdown files, as tests.
-use std::{fs, path::Path};
+use std::path::Path;
 
 use crate::{
-    files::{File, check_repository, fails, passes, paths, root},
+    files::{File, check_repository, fails, passes, paths, read, root},
     markdown::Page,
 };
-
-#[test]
-fn snippets_that_name_their_file_stand_in_it() {
-    check_repository(snippets_match_their_files);
-    let quote = |lines: &str| format!("So:\n\n```toml\n# raft/Cargo.toml\n{lines}\n```\n");
-    fails(snippets_match_their_files, "docs/a.md", &quote("name = \"synod-raftt\""));
-    fails(snippets_match_their_files, "docs/a.md", &quote("[lints]\n…\n[package]"));
-    fails(snippets_match_their_files, "docs/a.md", "\n```rust\n// raft/src/nowhere.rs\nfn a() {}\n```\n");
-    passes(snippets_match_their_files, "docs/a.md", &quote("[package]\n…\n[lints]"));
-    passes(snippets_match_their_files, "docs/a.md", "\n```rust\n// A comment.\nfn a() {}\n```\n");
-}
-
-/// A snippet whose first line is a comment with a path has lines of that file, in their order; `…` is what it
-/// leaves out.
-fn snippets_match_their_files(file: &File) -> Option<String> {
-    if !file.path.ends_with(".md") {
-        return None;
-    }
-    file.text.split("\n```").skip(1).step_by(2).find_map(|snippet| {
-        let mut lines = snippet.lines().skip(1).filter(|line| !["", "…"].contains(&line.trim()));
-        let first = lines.next()?;
-        let path = first.strip_prefix("// ").or(first.strip_prefix("# "))?;
-        if path.contains(' ') || !path.contains('.') {
-            return None;
-        }
-        let text = read(path);
-        let mut there = text.lines();
-        let wrong = lines.find(|line| !there.any(|it| it == *line))?;
-        Some(format!("quotes {path}, and this does not stand there, or not in this order: {wrong}"))
-    })
-}
 
 #[test]
 fn links_lead_to_files_and_headings() {
@@ -122,15 +91,12 @@ fn exists(path: &str) -> bool {
     }
 }
 
-fn read(path: &str) -> String {
-    fs::read_to_string(root().join(path)).unwrap_or_default()
-}
-
 #[test]
 fn pages_that_rust_sources_name_exist() {
     let rule = |file: &File| {
-        // These two files make up pages to try their rules.
-        let is_checked = file.is_rust() && !["tests/it/docs.rs", "tests/it/tidy.rs"].contains(&&*file.path);
+        // These files make up pages to try their rules.
+        let is_checked = file.is_rust()
+            && !["tests/it/docs.rs", "tests/it/examples.rs", "tests/it/tidy.rs"].contains(&&*file.path);
         let lines = file.text.lines().filter(|line| is_checked && line.contains("docs/"));
         let words = lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && !"/.-_#".contains(c)));
         let named = words.map(|word| word.trim_matches(['.', '/']));

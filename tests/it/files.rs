@@ -77,6 +77,11 @@ pub(crate) fn files() -> Option<&'static [File]> {
     FILES.as_deref()
 }
 
+/// Returns the text of a file of the repository, which is empty if there is none.
+pub(crate) fn read(path: &str) -> String {
+    fs::read_to_string(root().join(path)).unwrap_or_default()
+}
+
 pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the repository")
 }

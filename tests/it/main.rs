@@ -8,6 +8,7 @@ mod architecture;
 mod tidy;
 mod public_api;
 mod docs;
+mod examples;
 mod listed;
 
 // The crate with which tests start processes.

@@ -1,5 +1,5 @@
-//! The links and anchors of a Markdown page.
-use pulldown_cmark::{BrokenLink, Event, LinkType, Options, Parser, Tag, TagEnd};
+//! The links, anchors and code of a Markdown page.
+use pulldown_cmark::{BrokenLink, CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 #[derive(Default)]
 pub(crate) struct Page {
@@ -7,8 +7,19 @@ pub(crate) struct Page {
     pub(crate) links: Vec<(usize, String)>,
     /// The names of reference-style links that have no definition.
     pub(crate) undefined: Vec<String>,
+    pub(crate) blocks: Vec<Block>,
     headings: Vec<String>,
     ids: Vec<String>,
+}
+
+/// A fenced block of code.
+pub(crate) struct Block {
+    pub(crate) line: usize,
+    /// The line above the opening fence, without its indentation.
+    pub(crate) line_above: String,
+    /// What follows the opening fence, such as `rust,no_run`.
+    pub(crate) info: String,
+    pub(crate) code: String,
 }
 
 impl Page {
@@ -16,6 +27,7 @@ impl Page {
         let mut page = Page::default();
         let mut undefined = Vec::new();
         let mut words = String::new();
+        let mut block = None;
         let note = |link: BrokenLink<'_>| {
             // Brackets on their own, as in `[1]`, are ordinary text.
             undefined.extend((link.link_type != LinkType::Shortcut).then(|| link.reference.to_string()));
@@ -30,6 +42,16 @@ impl Page {
                     page.links.push((line(), dest_url.to_string()));
                 }
                 Event::Start(Tag::Heading { .. }) => words.clear(),
+                Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) => {
+                    let line_above =
+                        text[..range.start].rsplit('\n').nth(1).unwrap_or_default().trim().into();
+                    block =
+                        Some(Block { line: line(), line_above, info: info.to_string(), code: String::new() });
+                    words.clear();
+                }
+                Event::End(TagEnd::CodeBlock) => {
+                    page.blocks.extend(block.take().map(|block| Block { code: words.clone(), ..block }));
+                }
                 Event::Text(more) | Event::Code(more) => words.push_str(&more),
                 Event::End(TagEnd::Heading(_)) => page.headings.push(words.to_lowercase()),
                 Event::Start(Tag::HtmlBlock) | Event::InlineHtml(_) => {

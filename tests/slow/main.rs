@@ -4,6 +4,11 @@
 mod comparison;
 mod moves;
 
+// The files of the template name their crate `register`.
+mod library_template;
+extern crate self as register;
+use library_template::cluster;
+
 // A state machine of one's own on Raft.
 mod job_queue;
 

@@ -28,6 +28,11 @@ pub(crate) const STEPS: &[Step] = &[
     Step { name: "clippy", asks: "is clippy silent, for all targets?", run: clippy },
     Step { name: "one-build", asks: "do `cargo run` and `cargo test` share one build?", run: one_build::run },
     Step {
+        name: "starters",
+        asks: "do the starter and the judge of every lab compile?",
+        run: labs::starters,
+    },
+    Step {
         name: "slow",
         asks: "do the slow tests pass, except those that build a lab? (needs Git and Bash)",
         run: slow,
@@ -190,7 +195,7 @@ fn rules() -> Result<()> {
     ensure!(is_clone, Missing("Git, or this folder is no clone; use --skip rules"));
 
     // These modules of `tests/it` ask Git for the files.
-    let modules = "checkout:: docs:: layers:: listed:: public_api:: spec_link:: tidy::";
+    let modules = "checkout:: docs:: examples:: layers:: listed:: public_api:: spec_link:: tidy::";
     run_checked(&mut cargo(&format!("test --locked --quiet --test it -- {modules}")))
 }
 

@@ -1,7 +1,10 @@
 //! The CI steps that build and grade the course labs.
-use std::process::Command;
+use std::{
+    fs,
+    process::{Command, Stdio},
+};
 
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
 
 use crate::command::{built_for_tests, cargo, root, run_checked, target};
 
@@ -13,6 +16,50 @@ const FIXED_SET: &[&str] = &["raft-project", "paxos-project", "raft-log", "paxos
 /// `labs`, which has that build.
 pub(crate) const TESTS_THAT_BUILD_A_LAB: [&str; 3] =
     ["grading::", "a_moved_project_gives_the_same_hints", "the_first_lab_says_what_to_write"];
+
+/// Type-checks the project of every lab as a student gets it: the starter, the given code and the judge.
+/// Their sources belong to no package of the workspace, so clippy does not see them.
+pub(crate) fn starters() -> Result<()> {
+    let synod = built_for_tests("synod")?;
+    let folder = target()?.join("starters");
+    let projects = folder.join("projects");
+    if projects.exists() {
+        fs::remove_dir_all(&projects).with_context(|| format!("cannot remove {}", projects.display()))?;
+    }
+
+    let open_labs = labs_in("teaching/open")?;
+    for name in labs_in("teaching/courses")?.iter().chain(&open_labs) {
+        let project = projects.join(name);
+        let mut start = Command::new(&synod);
+        start.args(["lab", "start", name]).arg(&project).current_dir(root());
+        let mut check = cargo("check --quiet --workspace --bins");
+        if open_labs.contains(name) {
+            start.args(["--language", "rust"]);
+        } else {
+            check.args(["--test", "lab"]);
+        }
+        run_checked(start.stdout(Stdio::null()))?;
+
+        // All projects share one build of the library.
+        let build = folder.join("target");
+        check.arg("--target-dir").arg(&build).env("CARGO_BUILD_BUILD_DIR", &build);
+        run_checked(check.current_dir(&project))?;
+    }
+    Ok(())
+}
+
+fn labs_in(folder: &str) -> Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in root().join(folder).read_dir().with_context(|| format!("cannot list {folder}"))? {
+        let entry = entry?;
+        if entry.path().join("lab.toml").exists() {
+            names.push(entry.file_name().to_string_lossy().into_owned());
+        }
+    }
+    ensure!(!names.is_empty(), "{folder} has no lab");
+    names.sort();
+    Ok(names)
+}
 
 pub(crate) fn fixed_set() -> Result<()> {
     run_checked(lab_check()?.args(FIXED_SET))?;

@@ -1,5 +1,6 @@
 //! Tests the bank, and other state machines of a user, in the simulator and on real nodes.
 mod faults;
+mod manual;
 mod mistakes;
 
 #[cfg(unix)]
