@@ -1,5 +1,7 @@
 //! Cuts course labs out of Synod's algorithms, and grades them: the subcommand `synod lab`.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! A [`Lab`] is a folder of `teaching/courses/` in a [`Checkout`]. [`Project`] cuts it: it copies the crates
 //! that the lab names, replaces the bodies of the student's functions by calls through a pointer, and writes
 //! those functions to `src/solution.rs`. A [`Desk`] builds a [`Submission`] in a fresh project and gives it a

@@ -1,6 +1,8 @@
 //! Turns the steps of any [`synod_protocol::Node`] into OpenTelemetry traces, for Jaeger or any other OTLP
 //! collector.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! An algorithm needs no instrumentation. A harness records each step of a run, and this crate builds the
 //! spans afterwards: one trace for each change of leader and each client call, with a link to every message
 //! that was sent, delivered, dropped or duplicated.

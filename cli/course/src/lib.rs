@@ -1,5 +1,7 @@
 //! The course as `synod learn` serves, checks and generates it. It has no stable interface.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! The [`Site`] shows the Markdown pages of the source tree, and has the debugger for their experiments.
 //! [`check`] plays a lesson, and compares the run with the facts that the lesson expects. A [`Course`]
 //! generates what the pages have from the lessons and the sources.

@@ -1,6 +1,8 @@
 //! The interactive debugger, which `synod play` serves and the playground compiles to WebAssembly. It has no
 //! stable interface.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! A [`Session`] is a list of commands, such as `until 400000`, `crash n1` and `ask n2 x=1`. The seed and
 //! this list determine the run, so undo is a shorter list, and a link can hold a session. Each command
 //! becomes actions of an untimed run, which `synod replay` takes.

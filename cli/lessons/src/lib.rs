@@ -1,6 +1,8 @@
 //! Reads lesson files and links to the playground, and opens them in the native debugger. It has no stable
 //! interface.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! A [`Lesson`] is an experiment with a question or a narration (docs/lessons.md). The [`Playground`] answers
 //! the requests of the page that the WebAssembly playground has too, and gives each browser tab a session of
 //! its own.

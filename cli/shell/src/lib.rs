@@ -1,6 +1,8 @@
 //! Quoting and wildcards for the user's shell: a POSIX shell on Unix, and both `cmd` and PowerShell on
 //! Windows. The width of the help is here too, because several programs share it.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! A program cannot tell which shell of Windows has started it, so a printed command uses only the syntax
 //! that both have. Only Synod's own crates use this one, and its interface may change.
 #![doc(hidden)]

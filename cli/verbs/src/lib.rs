@@ -1,6 +1,8 @@
 //! The subcommands of `synod`, for any set of algorithms: the command line, and what is printed.
 //! `synod-lab-core` does the work.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! This crate depends on no algorithm's lab crate, so an edit to an algorithm does not compile it again.
 //!
 //! `suggestions` replaces clap's errors for common mistakes, and `mapreduce::hadoop_options` translates

@@ -1,6 +1,8 @@
 //! Tests nodes in any language by the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom): JSON
 //! lines on stdin and stdout.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! A [`Test`] draws a [`Plan`] of requests and faults from its seed. [`Test::run`] plays the plan against the
 //! programs and returns a [`Run`], and [`Test::judge`] checks the clients' calls. [`Test::investigate`] does
 //! all that, chooses the [`Mode`], and repeats and shrinks a failure. `docs/any-language.md` in Synod's

@@ -1,5 +1,7 @@
 //! Runs a program that reads lines on stdin and prints lines on stdout, such as a node for `synod maelstrom`.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! | driver | programs | time | where |
 //! |---|---|---|---|
 //! | [`real`] | any | real | every system |

@@ -1,5 +1,7 @@
 //! Checks the parts of a course lab, and explains why one fails.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! A lab's `judge.rs` has one function for each of its parts, which takes a [`Trial`] and returns
 //! a [`Verdict`]:
 //!

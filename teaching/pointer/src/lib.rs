@@ -1,5 +1,7 @@
 //! Lets the given code of a course lab call the functions that a student writes.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! The given code and its judge do not depend on the student's crate. They reach it through the table of
 //! function pointers that is kept here. So they are compiled once, and a change of the student's code
 //! compiles only that code.

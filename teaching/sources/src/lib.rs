@@ -1,5 +1,7 @@
 //! Finds Synod's source tree, and copies its crates into the projects of `synod new` and `synod lab start`.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! No registry has Synod, and a path to a checkout holds on one machine only. So a project carries the crates
 //! that it needs, or names a Git repository. A [`Tree`] is the folder with the sources. Its [`Workspace`]
 //! resolves each [`Dependency`], and makes a [`Library`]: the files of the crates that these dependencies

@@ -1,5 +1,7 @@
 //! Serves the debugger to a browser on this machine, for `synod play`, `synod learn` and a lab's
 //! `cargo lab play`. It has no stable interface.
+//!
+//! Internal to Synod: what the manual does not show may change in any release.
 use std::{
     hash::{BuildHasher, RandomState},
     io::{self, Read, Write},
