@@ -1,6 +1,8 @@
 //! A model checker for any [`synod_protocol::Node`]: it explores every behaviour of a cluster within a budget
 //! of faults.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! The checker runs the same node code as the simulator. A [`Cluster`] models the nodes, their disks, a
 //! network and scripted clients. A [`Watch`] states the invariants, and a [`Scope`] bounds the search. A
 //! `Promise` checks the history of the clients' calls. The numbered rules below are those of the contract in

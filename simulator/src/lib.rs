@@ -1,5 +1,7 @@
 //! A deterministic simulator for any [`synod_protocol::Node`]: virtual time, faulty links, disks and clocks.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! A [`Simulation`] runs a cluster and its clients in one thread and in no real time. Everything that can go
 //! wrong is decided by keyed draws ([`Draws`]), so that one [`Config`] gives the same run, to the bit, on
 //! every machine and in every build.

@@ -1,5 +1,7 @@
 //! Two-phase commit, three-phase commit and Paxos Commit in the lab. This crate lets the harnesses simulate,
 //! model-check, validate and draw them.
+//!
+//! Internal to Synod: what the manual does not show may change in any release.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;

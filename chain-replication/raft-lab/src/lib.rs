@@ -1,4 +1,6 @@
 //! Connects chain replication with Raft masters to the harnesses, which simulate and draw it.
+//!
+//! Internal to Synod: what the manual does not show may change in any release.
 use synod_chain_replication_lab::chain;
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;

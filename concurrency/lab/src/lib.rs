@@ -1,4 +1,6 @@
 //! Supervision trees in the lab. This crate lets the harnesses simulate, model-check, validate and draw them.
+//!
+//! Internal to Synod: what the manual does not show may change in any release.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 

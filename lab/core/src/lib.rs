@@ -1,6 +1,8 @@
 //! The generic lab: simulates any algorithm with fault injection, shrinks failures, model-checks, and reports
 //! what happened.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! Tests use this crate through `synod`, whose documentation is the place to start. This page is for work on
 //! the lab itself.
 //!

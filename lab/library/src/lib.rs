@@ -1,5 +1,7 @@
 //! Tests an existing sans-IO library, unchanged, with lost messages, partitions, crashes and disk faults.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! Write an adapter that implements [`Library`], and one trait for what the library is. Synod brings the
 //! clients and the checks.
 //!

@@ -1,4 +1,6 @@
 #![doc = include_str!("../README.md")]
+//!
+//! Internal to Synod: what the manual does not show may change in any release.
 #![warn(missing_docs)]
 pub mod consistency;
 pub mod transactions;

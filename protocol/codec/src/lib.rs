@@ -1,6 +1,8 @@
 //! Encodes log records, messages and snapshots. The crate's README has the forms, and says which value gets
 //! which.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! There is one serializer and one deserializer for all binary forms, because serde compiles each of them
 //! again for every message and record of every algorithm. So [`json_length`] is a mode of the same writer,
 //! and [`from_json`] reads with the same reader: JSON is written in the compact form first, without its

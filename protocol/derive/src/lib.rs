@@ -1,5 +1,7 @@
 //! Derive macros for messages and events. The crate `synod` documents and tests them.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! Generated code can name only the direct dependencies of its crate. Each derive therefore exists twice: for
 //! users of `synod`, and for crates that depend on `synod-protocol` alone.
 use proc_macro::TokenStream;

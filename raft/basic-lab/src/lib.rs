@@ -1,5 +1,7 @@
 //! Figure 2 of the Raft paper, and nothing else. `raft.rs` is the whole algorithm, and the other files test
 //! it.
+//!
+//! Internal to Synod: what the manual does not show may change in any release.
 
 // `synod` lists this algorithm, so this crate cannot depend on `synod`. It uses the same items under the same
 // paths.

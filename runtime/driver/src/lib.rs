@@ -1,6 +1,8 @@
 //! Runs any [`synod_protocol::Node`] inside a real server. The driver decodes the incoming bytes, calls the
 //! node's handlers, encodes their effects, and holds outputs back until the records before them are durable.
 //!
+//! Internal to Synod: what the manual does not show may change in any release.
+//!
 //! Only `hosted.rs` and the encoding of snapshots are compiled for each algorithm. Sockets, threads and files
 //! are in `synod-runtime`, which sees only a [`Machine`].
 #![warn(missing_docs)]
