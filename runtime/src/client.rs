@@ -498,8 +498,8 @@ async fn open(channel: Channel, finished: Option<Session>) -> Result<Response<Se
 /// effect.
 fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option<CallError> {
     use Reason::{
-        KeyCollides, NoLiveMajority, NotUpgraded, RequestTooLong, SessionExpired, SessionOutdated, StoreFull,
-        StoreLimit, UnknownRequest, ValueTooLong,
+        KeyCollides, NoLiveMajority, RequestTooLong, SessionExpired, SessionOutdated, StoreFull, StoreLimit,
+        UnknownRequest, ValueTooLong,
     };
     let unknown = || Some(CallError::Unknown(format!("\n  {address}: {}", reason(status))));
     match (status.code(), Reason::of(status)) {
@@ -508,7 +508,7 @@ fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option
         // dropped the session (`SessionExpired`), or applies its own size limit (`StoreLimit`). The store's
         // refusals, such as `StoreFull`, are that result.
         (Code::Unimplemented, _)
-        | (_, Some(NotUpgraded | SessionExpired | NoLiveMajority | StoreLimit | UnknownRequest))
+        | (_, Some(SessionExpired | NoLiveMajority | StoreLimit | UnknownRequest))
             if may_have_written =>
         {
             unknown()
@@ -517,13 +517,9 @@ fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option
             Some(CallError::Refused(format!("{address} has no such call; upgrade all nodes")))
         }
         (Code::InvalidArgument | Code::Unimplemented | Code::Aborted | Code::OutOfRange, _)
-        | (
-            _,
-            Some(
-                RequestTooLong | StoreFull | ValueTooLong | KeyCollides | NotUpgraded | NoLiveMajority
-                | StoreLimit,
-            ),
-        ) => Some(CallError::Refused(reason(status))),
+        | (_, Some(RequestTooLong | StoreFull | ValueTooLong | KeyCollides | NoLiveMajority | StoreLimit)) => {
+            Some(CallError::Refused(reason(status)))
+        }
         _ => None,
     }
 }
@@ -537,10 +533,10 @@ mod tests {
         let is_refused = |status: &Status, may_have_written| {
             matches!(final_error("n1", status, may_have_written).expect("it is final"), CallError::Refused(_))
         };
-        let [old, expired, new_command, full] =
-            [Reason::NotUpgraded, Reason::SessionExpired, Reason::UnknownRequest, Reason::StoreFull]
+        let [no_majority, expired, new_command, full] =
+            [Reason::NoLiveMajority, Reason::SessionExpired, Reason::UnknownRequest, Reason::StoreFull]
                 .map(|it| it.status("no", []));
-        for status in [old, expired, new_command, Status::unimplemented("")] {
+        for status in [no_majority, expired, new_command, Status::unimplemented("")] {
             assert!(is_refused(&status, false) && !is_refused(&status, true), "{status:?}");
         }
         assert!(is_refused(&full, true));

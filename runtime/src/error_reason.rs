@@ -24,8 +24,6 @@ pub(crate) enum Reason {
     ValueTooLong,
     /// Another key has the same hash.
     KeyCollides,
-    /// A member runs a release that could not read this request.
-    NotUpgraded,
     /// The node has not passed this attempt to its algorithm.
     Overloaded,
     /// The leader has refused a forwarded call. The node that forwarded it may have led when it took the
@@ -42,7 +40,7 @@ pub(crate) enum Reason {
     QueryPanicked,
 }
 
-const NAMES_AND_CODES: [(Reason, &str, Code); 16] = [
+const NAMES_AND_CODES: [(Reason, &str, Code); 15] = [
     (Reason::NotLeader, "NOT_LEADER", Code::FailedPrecondition),
     (Reason::NoLeader, "NOT_LEADER", Code::Unavailable),
     (Reason::NoAnswer, "NO_ANSWER", Code::DeadlineExceeded),
@@ -52,7 +50,6 @@ const NAMES_AND_CODES: [(Reason, &str, Code); 16] = [
     (Reason::StoreFull, "STORE_FULL", Code::ResourceExhausted),
     (Reason::ValueTooLong, "VALUE_TOO_LONG", Code::ResourceExhausted),
     (Reason::KeyCollides, "KEY_COLLIDES", Code::AlreadyExists),
-    (Reason::NotUpgraded, "NOT_UPGRADED", Code::FailedPrecondition),
     (Reason::Overloaded, "OVERLOADED", Code::ResourceExhausted),
     (Reason::LeaderOverloaded, "LEADER_OVERLOADED", Code::ResourceExhausted),
     (Reason::NoLiveMajority, "NO_LIVE_MAJORITY", Code::FailedPrecondition),

@@ -15,7 +15,7 @@ use tokio::{
     sync::{Mutex, mpsc, oneshot, watch},
     time::{sleep, timeout},
 };
-use tonic::{Code, Status};
+use tonic::Status;
 
 use crate::{
     Error,
@@ -217,10 +217,6 @@ impl<M: StateMachine> ReplicaHandle<M> {
                 Ok(read_index) => {
                     *obstacle = format!("this node has not applied the log up to {read_index}");
                     return self.reach(read_index).await;
-                }
-                Err(refusal) if refusal.code() == Code::InvalidArgument => {
-                    *obstacle =
-                        format!("{}. If the leader runs an earlier release, upgrade it", reason(&refusal));
                 }
                 Err(failure) => *obstacle = reason(&failure),
             }

@@ -5,8 +5,7 @@
 //! `synod-kv`, and Raft's requests to change members and leader. An algorithm may take the store's commands
 //! bare, or wrapped in `{"Command":…}`.
 //!
-//! The first release addressed keys only *by number*. Later ones send the key's text, its *name*, which the
-//! store maps to the same number.
+//! A request addresses a key by its text, its *name*, or *by number*. The store maps each name to a number.
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use synod_protocol::NodeId;
@@ -49,13 +48,8 @@ impl<'a> Request<'a> {
         if is_wrapped { format!(r#"{{"Command":{json}}}"#) } else { json }
     }
 
-    /// Says whether a node of the first release cannot read this request.
-    pub(crate) fn needs_named_keys(self) -> bool {
-        matches!(self, Request::Named { .. } | Request::List { .. })
-    }
-
-    /// Returns the same command in the form of the first release, if that has one. It finds the same value,
-    /// and stores no name.
+    /// Returns the same command for an algorithm that knows only numeric keys, if it has such a form. It finds
+    /// the same value, and stores no name.
     pub(crate) fn by_number(self) -> Option<Request<'a>> {
         let Request::Named { name, op } = self else { return None };
         let key = key_number(name);
@@ -67,14 +61,6 @@ impl<'a> Request<'a> {
             Op::Cas { from, to } => Request::Cas { key, from: from?, to },
         })
     }
-}
-
-/// Says whether the JSON of a call is a [`Request::Named`] or a [`Request::List`]. A chain passes a listing
-/// on to its tail, so an old node can get one although no log has it.
-pub(crate) fn needs_named_keys(json: &str) -> bool {
-    let json: Json = serde_json::from_str(json).unwrap_or_default();
-    let command = json.get("Command").unwrap_or(&json);
-    command.get("named").or(command.get("list")).is_some()
 }
 
 /// The writes by number that can grow the store.
@@ -274,20 +260,6 @@ mod tests {
         assert_eq!(key_number("7"), 7);
         assert_eq!(key_number("abc"), 0xba78_16bf_8f01_cfea);
         assert!(key_number("07") >= 1 << 63 && key_number("+7") >= 1 << 63);
-    }
-
-    #[test]
-    fn every_spelling_of_a_new_command_waits_for_the_upgrade() {
-        for json in [
-            r#"{"named":["a","delete"]}"#,
-            r#"{"list":{}}"#,
-            r#"{"Command":{"named":{"name":"a","op":"get"}}}"#,
-        ] {
-            assert!(needs_named_keys(json), "{json}");
-        }
-        for json in [r#"{"get":{"key":1}}"#, r#""list""#, "{"] {
-            assert!(!needs_named_keys(json), "{json}");
-        }
     }
 
     #[test]

@@ -421,10 +421,6 @@ fn run(
         info: info.clone(),
         to_node,
         peer_table: peer_table.clone(),
-        // With chain replication's setting `rejoins`, even a server's first disk waits until the master
-        // welcomes it. If the chain has ever run without that, a master of Synod's first release would
-        // mistake a replaced disk for the server's first one.
-        takes_replaced_disks: !meta.ran_without_rejoins,
         links: outbound_links.clone(),
     };
     let shared = services::Shared::new(id, peer_table.clone(), outbound_links.clone());

@@ -228,7 +228,7 @@ impl Driver {
                 return self.answer(packet, caller, &answer, wire);
             }
             OutputContent::Answer(caller, answer) => {
-                let payload = self.node.encode_answer(caller, &answer, wire.reads_names(caller.via));
+                let payload = self.node.encode_answer(caller, &answer);
                 wire.send(caller.via, parcel(Parcel::ANSWER, payload))
             }
         };
@@ -247,20 +247,18 @@ impl Driver {
         wire: &mut dyn Wire,
     ) -> Result<(), Loss> {
         let now = self.steps.now;
+        // A transfer with a keep-alive holds back later messages, so none begins to a peer that is down.
         let keep_alive = match self.keep_alive.take() {
-            Some((of, keep_alive)) if of == (to, cause) && wire.takes_pieces(to) => Some(keep_alive),
+            Some((of, keep_alive)) if of == (to, cause) && wire.is_connected(to) => Some(keep_alive),
             _ => None,
         };
 
-        // A payload includes field names only for a peer that `reads_names`, which one of an earlier release
-        // does not.
-        let with_names = wire.reads_names(to);
         if message.is_long() {
-            let encode = Box::new(move || Parcel { payload: message.encode(with_names), ..empty });
+            let encode = Box::new(move || Parcel { payload: message.encode(), ..empty });
             return self.fragments.send(now, to, || fragments::Message::encode(encode), keep_alive);
         }
 
-        let parcel = Parcel { payload: message.encode(with_names), ..empty };
+        let parcel = Parcel { payload: message.encode(), ..empty };
         let is_one_piece = parcel.payload.len() <= Limits::PIECE_BYTES;
         if keep_alive.is_some() && !is_one_piece {
             self.fragments.send(now, to, || Ok(fragments::Message::Encoded(parcel)), keep_alive)?;

@@ -11,8 +11,6 @@ pub(crate) trait Encoding: Send + 'static {
 
     /// Appends a record or a message to `bytes`.
     fn write<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
-    /// Works like `write`, but always omits the names, for a peer that can decode only `Compact`.
-    fn write_compact<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
     /// Works like `write`, and always checks that the bytes decode to the same value.
     fn write_checked<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
     fn read<T: Data>(bytes: &[u8]) -> Result<T, String>;
@@ -34,10 +32,6 @@ impl Encoding for Compact {
     fn write<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
         codec::write_compact(bytes, value);
         Ok(())
-    }
-
-    fn write_compact<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
-        Compact::write(bytes, value)
     }
 
     fn write_checked<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
@@ -75,10 +69,6 @@ impl Encoding for Named {
 
     fn write<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
         codec::write_exactly(bytes, value)
-    }
-
-    fn write_compact<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
-        Compact::write_checked(bytes, value)
     }
 
     fn write_checked<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {

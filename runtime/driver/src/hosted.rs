@@ -54,7 +54,7 @@ pub(crate) trait Hosted {
     fn decode_request(&self, json: &str) -> Result<AnyRequest, String>;
     /// Encodes an answer that another node relays to the client. The format is JSON, because some responses
     /// rely on field names.
-    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8>;
+    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer) -> Vec<u8>;
     fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String>;
     /// Encodes an answer for its client. With `needs_exact_value`, the text must decode to the same Rust
     /// value. A response that cannot be encoded becomes the empty string.
@@ -92,9 +92,8 @@ pub(crate) trait AnyMessage: Any + Send {
     fn kind(&self) -> &'static str;
     /// Says whether the message must be sent in fragments.
     fn is_long(&self) -> bool;
-    /// Encodes the message. Unless `with_names` is set, fields and variants are identified only by their
-    /// positions. If encoding fails, the payload holds the error, which the receiver reports.
-    fn encode(&self, with_names: bool) -> Vec<u8>;
+    /// Encodes the message. If encoding fails, the payload holds the error, which the receiver reports.
+    fn encode(&self) -> Vec<u8>;
 }
 
 struct TypedMessage<M, E>(M, PhantomData<E>);
@@ -114,10 +113,9 @@ impl<M: Message, E: Encoding> AnyMessage for TypedMessage<M, E> {
         E::is_long(&self.0)
     }
 
-    fn encode(&self, with_names: bool) -> Vec<u8> {
+    fn encode(&self) -> Vec<u8> {
         let mut payload = Vec::with_capacity(256);
-        let write = if with_names { E::write } else { E::write_compact };
-        if let Err(why) = write(&mut payload, &self.0) {
+        if let Err(why) = E::write(&mut payload, &self.0) {
             payload.clear();
             codec::write_unwritable(&mut payload, &why);
         }
@@ -454,10 +452,10 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         Ok(AnyRequest(Box::new(request)))
     }
 
-    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8> {
+    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer) -> Vec<u8> {
         let answer = Self::downcast_answer(answer);
         let json = || serde_json::to_vec(&(caller, answer)).unwrap_or_default();
-        if !(E::HAS_NAMES && with_names) {
+        if !E::HAS_NAMES {
             return json();
         }
         E::to_text(&(caller, answer.clone()))

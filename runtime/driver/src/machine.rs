@@ -215,15 +215,9 @@ pub trait Wire {
     /// Answers a client of this node, in JSON. Returns whether the client was still waiting.
     fn answer(&mut self, caller: Caller, answer: Answer<String>) -> bool;
 
-    /// Says whether this peer can read a message with names. A node of an earlier release cannot.
+    /// Says whether a connection to this peer is open.
     #[doc(hidden)]
-    fn reads_names(&self, _peer: NodeId) -> bool {
-        true
-    }
-
-    /// Says whether this peer is known to reassemble fragments. A node of the first release is not.
-    #[doc(hidden)]
-    fn takes_pieces(&self, _peer: NodeId) -> bool {
+    fn is_connected(&self, _peer: NodeId) -> bool {
         true
     }
 

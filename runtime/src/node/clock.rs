@@ -62,14 +62,11 @@ impl Clock {
     /// Says why the node must not serve. Two clocks within the bound differ by at most twice the bound. Of
     /// two that differ by more, either may be wrong, so the node goes with the majority, and first waits for
     /// half of the cluster.
-    ///
-    /// A peer of an earlier release reports no clock, and has the offset NaN. It counts towards the half, but
-    /// has no vote on the offset.
     pub(super) fn reason_to_pause(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
         let limit = self.bound.map_or(WARNING_OFFSET, |bound| 2 * bound);
         let compared = offsets.iter().filter_map(|(peer, offset)| Some((peer, (*offset)?)));
         let near_count = compared.clone().filter(|(_, it)| it.abs() <= limit.as_secs_f64()).count();
-        let far_peers: Vec<_> = compared.clone().filter(|(_, it)| it.abs() > limit.as_secs_f64()).collect();
+        let far_peers: Vec<_> = compared.filter(|(_, it)| it.abs() > limit.as_secs_f64()).collect();
         for (peer, offset) in &far_peers {
             let direction = if *offset > 0.0 { "ahead of" } else { "behind" };
             warn(&format!("the clock of {peer} is {:.1} s {direction} this node's", offset.abs()));
@@ -83,7 +80,7 @@ impl Clock {
                 "its clock is more than {limit:?} from those of {far_count} of its peers; correct it, and restart the node"
             ))
         } else {
-            (compared.count() - far_count < required_peers)
+            (near_count < required_peers)
                 .then(|| format!("it has to compare its clock with those of {required_peers} peers first"))
         }
     }
@@ -104,7 +101,6 @@ mod tests {
         assert!(serves(clock, &[]) && serves(clock, &[near, None]) && serves(clock, &[near, far]));
         assert!(!serves(clock, &[None]) && !serves(clock, &[far, None]) && !serves(clock, &[near, far, far]));
         assert!(!serves(clock, &[near, None, None, None]), "two of five may share an error");
-        assert!(serves(clock, &[Some(f64::NAN), None]) && !serves(clock, &[Some(f64::NAN), far]));
         assert!(serves(Clock::start(None), &[Some(86_400.0)]));
         let now = clock.read();
         assert_eq!(clock.offset(now - 5_000_000_000, now - 4_000_000_000), 0.0, "a slow answer is no offset");

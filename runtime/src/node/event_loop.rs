@@ -113,14 +113,8 @@ impl Wire for Outputs {
         self.calls.answer(caller, answer, Instant::now())
     }
 
-    /// Returns whether the peer can decode messages that are encoded with field names. A node of an earlier
-    /// release cannot.
-    fn reads_names(&self, peer: NodeId) -> bool {
-        self.peers.reads_names(peer)
-    }
-
-    fn takes_pieces(&self, peer: NodeId) -> bool {
-        self.peers.takes_pieces(peer)
+    fn is_connected(&self, peer: NodeId) -> bool {
+        self.peers.is_connected(peer)
     }
 
     /// Returns whether the caller decodes its answer to the algorithm's own Rust type, and so does not need

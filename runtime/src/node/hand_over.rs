@@ -42,9 +42,8 @@ impl EventLoop {
         let voters =
             self.outputs.peers.reachable().into_iter().filter(|(peer, _)| status.voters.contains(&peer.0));
         // Each peer comes with its latest progress report. A ready voter is preferred, and then the highest
-        // commit index. A peer that sends no reports counts as ready.
-        let best =
-            voters.max_by_key(|(_, report)| report.map_or((true, 0), |it| (it.is_ready, it.commit_index)));
+        // commit index.
+        let best = voters.max_by_key(|(_, report)| (report.is_ready, report.commit_index));
         let Some((to, _)) = best else { return };
         // A node is paused while its disk hangs or its clock is wrong, and then takes no step.
         let is_active_leader = status.leader_id == Some(id.0) && self.pause_reason.is_none();

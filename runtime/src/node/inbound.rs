@@ -40,13 +40,8 @@ pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
 /// The value of this key is the address at which the peer can be reached.
 pub(super) const ADDRESS: &str = "synod-address";
-/// A peer sets this key to announce that it will report its `Standing`.
-pub(super) const SENDS_REPORTS: &str = "synod-reports";
 /// The value of this key is the size of the peer's key-value store.
 pub(super) const STORE_BYTES: &str = "synod-store-bytes";
-/// A peer that does not set this key must be sent the compact encoding, without the names of fields and
-/// variants.
-pub(super) const READS_FIELD_NAMES: &str = "synod-names";
 /// A peer sets this key while it handles no messages, so that the others do not count it as reachable.
 pub(super) const PAUSED: &str = "synod-paused";
 /// A node of a chain sets this key while it knows of two neighbours that do not reach each other.
@@ -80,9 +75,6 @@ pub(super) struct Service {
     pub(super) to_node: mpsc::Sender<InboundMessage>,
     /// The peers' data folders as last seen, by which the node refuses a peer that has lost data.
     pub(super) peer_table: PeerTable,
-    /// Whether a peer with a replaced disk is safe to admit while some node runs Synod's first release, which
-    /// can mistake that disk for the peer's original one.
-    pub(super) takes_replaced_disks: bool,
     pub(super) links: Arc<Links>,
 }
 
@@ -98,7 +90,7 @@ fn split<T>(request: Request<T>) -> (Request<()>, T) {
 }
 
 impl Service {
-    /// Checks a peer's certificate, cluster, settings and data folder.
+    /// Checks a peer's certificate, release, cluster, settings and data folder.
     async fn admit(&self, request: &Request<()>, reported_records: u64) -> Result<PeerHandshake, Status> {
         let NodeInfo { config, id, algorithm, members, live_config, .. } = &*self.info;
         let hello: Hello = metadata(request, HELLO)
@@ -114,11 +106,14 @@ impl Service {
             return Err(Status::permission_denied(format!("the certificate is not that of {from}")));
         }
 
-        let origin: Option<Origin> = metadata(request, ORIGIN);
+        // The profile describes the peer's data folder.
+        let profile = DiskProfile::require(from, request.metadata())?;
+        let origin: Origin = metadata(request, ORIGIN)
+            .ok_or_else(|| Status::invalid_argument(format!("the metadata {ORIGIN} has no Origin")))?;
+
         // A node with an empty folder sends a probe without an algorithm, to learn how often its disk was
         // replaced.
-        let asks_for_replacement_count =
-            hello.algorithm.is_empty() && origin.as_ref().is_some_and(|it| it.is_probe);
+        let asks_for_replacement_count = hello.algorithm.is_empty() && origin.is_probe;
         if (&hello.cluster, hello.to) != (&config.name, id.0)
             || hello.algorithm != *algorithm && !asks_for_replacement_count
         {
@@ -129,7 +124,7 @@ impl Service {
         }
 
         // The peer must agree on the cluster's first members, and on the settings that cannot change.
-        members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
+        members.check_peer((*id, from), &origin, request.metadata())?;
         let address = request.metadata().get(ADDRESS).and_then(|it| it.to_str().ok());
         // An announced address counts only if the algorithm's log manages membership, and if a config file
         // could have that address too.
@@ -139,15 +134,10 @@ impl Service {
             return Err(Status::failed_precondition(format!("{from} is not a peer of {id} in its config")));
         }
 
-        // The profile describes the peer's data folder. The peer table compares the handshake with what it
-        // last saw of that peer.
-        let profile = DiskProfile::read(request.metadata());
-        // A peer that sends its address runs a release that can also read members' addresses in the
-        // replicated log.
-        let reads_addresses = address.is_some();
-        let handshake = PeerHandshake { hello, origin, profile, reported_records, reads_addresses };
+        // The peer table compares the handshake with what it last saw of that peer.
+        let handshake = PeerHandshake { hello, origin, profile, reported_records };
         self.check_address_of_new_disk(&handshake).await?;
-        let admitted = self.peer_table.admit(&handshake, self.takes_replaced_disks).await;
+        let admitted = self.peer_table.admit(&handshake).await;
         // Even a refusal describes this node's data folder to the peer.
         admitted.map_err(|refusal| self.peer_table.with_profile(from.0, refusal))?;
 
@@ -165,10 +155,10 @@ impl Service {
     /// the new disk then supersedes the old one at once.
     async fn check_address_of_new_disk(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let NodeInfo { id, members, live_config, greeting, .. } = &*self.info;
-        // The profile identifies the peer's data folder. A peer of an earlier release sends none, so probing
-        // it would prove nothing.
-        let can_be_probed = handshake.profile.is_some() && !handshake.is_probe();
-        if members.changes_are_in_log() || !can_be_probed || !self.peer_table.is_new_disk(&handshake.hello) {
+        if members.changes_are_in_log()
+            || handshake.is_probe()
+            || !self.peer_table.is_new_disk(&handshake.hello)
+        {
             return Ok(());
         }
         let (current, from) = (live_config.get(), NodeId(handshake.hello.from));
@@ -214,7 +204,7 @@ impl Progress for Service {
         let handshake = self.admit(&request, records).await?;
         if let Some(link) = self.link_to(&handshake) {
             // The link stores the peer's standing, and what the keys of the metadata say.
-            link.note_peer_report(standing, request.metadata());
+            link.note_peer_report(standing.unwrap_or_default(), request.metadata());
             if let Some(host) = &self.info.host {
                 host.digests().receive(NodeId(handshake.hello.from), request.metadata());
             }
@@ -254,10 +244,7 @@ impl Peer for Service {
             // A new stream resets the peer's standing until its first report. A probe must not, because no
             // report follows it.
             if !is_probe {
-                link.note_peer_report(
-                    request.metadata().contains_key(SENDS_REPORTS).then(Standing::default),
-                    request.metadata(),
-                );
+                link.note_peer_report(Standing::default(), request.metadata());
             }
             // The peer is up, so the outbound link ends its backoff and reconnects.
             link.wake();

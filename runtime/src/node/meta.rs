@@ -47,10 +47,6 @@ pub(super) struct Meta {
     last_boot_with_peers: u64,
     /// No session from this folder has this number, or a higher one.
     sessions_below: u64,
-    /// Whether the node has ever run chain replication with the setting `rejoins` off. If so, it refuses a
-    /// peer's replaced disk while any node runs Synod's first release, whose master would mistake that disk
-    /// for the server's original one.
-    pub(super) ran_without_rejoins: bool,
     /// Whether this replaced disk has once copied all its data from its peers. A later boot is then ready
     /// even if one of them is down.
     pub(super) is_refilled: bool,

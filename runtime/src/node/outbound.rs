@@ -12,7 +12,7 @@ use std::{
         Arc, Mutex, MutexGuard,
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed},
     },
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
     time::{Duration, Instant},
 };
 
@@ -20,7 +20,7 @@ use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_protocol::{Loss, NodeId};
 use synod_runtime_driver::Parcel;
 use tokio::{
-    sync::{Notify, mpsc},
+    sync::{Notify, mpsc, oneshot},
     task::AbortHandle,
     time::{sleep, timeout},
 };
@@ -35,7 +35,8 @@ use super::{
     NodeInfo,
     clock::{CLOCK, Clock},
     event_loop::Control,
-    inbound::{BROKEN_LINK, MAX_ENVELOPE_BYTES, PAUSED, READS_FIELD_NAMES, STORE_BYTES},
+    inbound::{BROKEN_LINK, MAX_ENVELOPE_BYTES, PAUSED, STORE_BYTES},
+    profile::{DiskProfile, IS_TOO_OLD},
     readiness::{BrokenLink, HeardPeer, ReachablePeer, Readiness},
     reload::LiveConfig,
     replica::{DIGESTS, ReplicaHost},
@@ -101,7 +102,7 @@ pub(super) struct Link {
     state: Mutex<LinkState>,
 }
 
-/// This node's standing, and the last one that the peer reported. A peer of the first release reports none.
+/// This node's standing, and the last one that the peer reported.
 #[derive(Default)]
 struct LinkState {
     own_standing: Standing,
@@ -113,15 +114,12 @@ struct LinkState {
     has_failed: bool,
     /// The number of streams that the peer has open to this node.
     inbound_streams: usize,
-    peer_standing: Option<Standing>,
-    /// The id of the data folder at the other end of the open stream, if the peer tells it.
+    peer_standing: Standing,
+    /// The id of the data folder at the other end of the stream, while that is open.
     peer_folder: Option<u64>,
     /// The last attempt to connect has found another cluster with the same name.
     is_other_cluster: bool,
     is_peer_paused: bool,
-    /// The peer has greeted this node without asking for field names in messages, so it needs the compact,
-    /// positional encoding.
-    needs_compact: bool,
     /// The size of this node's key-value store.
     store_bytes: u64,
     peer_store_bytes: u64,
@@ -143,7 +141,7 @@ impl Link {
             synced: 0.into(),
             clock,
             host,
-            state: Mutex::new(LinkState { peer_standing: Some(Standing::default()), ..LinkState::default() }),
+            state: Mutex::default(),
         }
     }
 
@@ -152,15 +150,13 @@ impl Link {
     }
 
     /// Stores what the peer has reported about itself. Keys of the gRPC metadata say whether it has stopped
-    /// taking steps, whether it lacks a neighbour, whether it decodes messages with field names, and how
-    /// large its key-value store is.
-    pub(super) fn note_peer_report(&self, standing: Option<Standing>, metadata: &MetadataMap) {
+    /// taking steps, whether it lacks a neighbour, and how large its key-value store is.
+    pub(super) fn note_peer_report(&self, standing: Standing, metadata: &MetadataMap) {
         let state = &mut *self.state();
         state.peer_standing = standing;
         state.is_peer_paused = metadata.contains_key(PAUSED);
         state.peer_broken_link =
             metadata.get(BROKEN_LINK).map(|it| if it == "own" { BrokenLink::Own } else { BrokenLink::Heard });
-        state.needs_compact = !metadata.contains_key(READS_FIELD_NAMES);
         state.peer_store_bytes =
             metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
     }
@@ -173,7 +169,7 @@ impl Link {
         self.state().inbound_streams -= 1;
     }
 
-    pub(super) fn peer_standing(&self) -> Option<Standing> {
+    pub(super) fn peer_standing(&self) -> Standing {
         self.state().peer_standing
     }
 
@@ -294,8 +290,8 @@ impl Peers {
         heard
     }
 
-    /// Says whether the peer reassembles fragments. Every release does that names its folder in an answer.
-    pub(super) fn takes_pieces(&self, peer: NodeId) -> bool {
+    /// Says whether the peer has accepted the stream that is open to it.
+    pub(super) fn is_connected(&self, peer: NodeId) -> bool {
         self.links.get(peer).is_some_and(|link| link.state().peer_folder.is_some())
     }
 
@@ -311,13 +307,6 @@ impl Peers {
 
     pub(super) fn clock_offsets(&self) -> Vec<(NodeId, Option<f64>)> {
         self.all().map(|(id, link)| (id, link.state().clock_offset)).collect()
-    }
-
-    /// Says whether messages to this peer are encoded with field names. A peer that has not called yet gets
-    /// names, because it would at worst refuse those, and might misread positions.
-    pub(super) fn reads_names(&self, peer: NodeId) -> bool {
-        self.links.info.greeting.encodes_field_names
-            && self.links.get(peer).is_none_or(|link| !link.state().needs_compact)
     }
 
     pub(super) fn send(&mut self, to: NodeId, parcel: Parcel) -> Result<(), Loss> {
@@ -355,16 +344,30 @@ impl Peers {
 }
 
 /// The queue of a link, as long as this stream is its current one.
-struct Envelopes(Arc<Link>, usize);
+struct Envelopes {
+    link: Arc<Link>,
+    stream_number: usize,
+    /// The envelopes wait until the peer's answer is checked, so that a process which this node refuses gets
+    /// none.
+    admission: Option<oneshot::Receiver<()>>,
+}
 
 impl tokio_stream::Stream for Envelopes {
     type Item = Envelope;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Envelope>> {
-        let Envelopes(link, stream) = &*self;
-        if link.stream_number.load(Relaxed) != *stream {
+        let Envelopes { link, stream_number, admission } = self.get_mut();
+        if let Some(receiver) = admission {
+            let is_admitted = ready!(Pin::new(receiver).poll(context)).is_ok();
+            *admission = None;
+            if !is_admitted {
+                return Poll::Ready(None);
+            }
+        }
+        if link.stream_number.load(Relaxed) != *stream_number {
             return Poll::Ready(None);
         }
+
         let next = link.queue.lock().expect("one thread has the lock").poll_recv(context);
         if let Poll::Ready(Some(envelope)) = &next {
             link.bytes.fetch_sub(envelope.payload.len(), Relaxed);
@@ -423,6 +426,7 @@ async fn keep_open(
 /// this node's data folder, so it is replaced.
 pub(super) fn why_unusable(error: &Status) -> String {
     match error.code() {
+        Code::DataLoss if DiskProfile::read(error.metadata()).is_none() => format!("it {IS_TOO_OLD}"),
         Code::DataLoss => "the process there has another history, and is not a member of this cluster".into(),
         _ => reason(error),
     }
@@ -460,12 +464,16 @@ async fn wait_for_new_address(mut live_config: LiveConfig, old: &Endpoint, greet
 async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> Status {
     let open = async {
         let channel = endpoint.connect().await.map_err(|error| Status::from_error(error.into()))?;
-        let request = greeting.request(Envelopes(link.clone(), link.stream_number.load(Relaxed)));
-        let answers = PeerClient::new(channel.clone()).deliver(request).await?;
-        // The answer's metadata identifies the peer's data folder. The check fails if a newer disk has
-        // replaced that process.
-        let peer_disk = greeting.peer_table.check_answer(greeting.hello.to, answers.metadata())?;
-        link.state().peer_folder = peer_disk.map(|disk| disk.folder);
+        let (admit, admission) = oneshot::channel();
+        let stream_number = link.stream_number.load(Relaxed);
+        let envelopes = Envelopes { link: link.clone(), stream_number, admission: Some(admission) };
+        let answers = PeerClient::new(channel.clone()).deliver(greeting.request(envelopes)).await?;
+
+        // The answer's metadata identifies the peer's data folder. The check fails if the peer's release is
+        // too old, or if a newer disk has replaced that process.
+        let profile = greeting.peer_table.check_answer(greeting.hello.to, answers.metadata())?;
+        link.state().peer_folder = Some(profile.folder);
+        let _ = admit.send(());
         Ok((answers.into_inner(), channel))
     };
 
@@ -488,9 +496,8 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
     end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
 }
 
-/// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. A
-/// peer of the first release fails the first one. An error ends the stream, because one of the two processes
-/// has refused the other.
+/// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. An
+/// error ends the stream, because one of the two processes has refused the other.
 async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
     let mut client = ProgressClient::new(channel);
     let mut last_sent = None;
@@ -531,11 +538,9 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
             };
             greeting.peer_table.check_answer(greeting.hello.to, answer.metadata())?;
 
-            // The metadata `CLOCK` has the peer's time. An earlier release sends none, and gets the offset
-            // NaN.
+            // The metadata `CLOCK` has the peer's time.
             let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
-            link.state().clock_offset =
-                Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));
+            link.state().clock_offset = theirs.map(|theirs| link.clock.offset(before, theirs));
             clocks_compared_at = Instant::now();
         }
         sleep(REPORT_INTERVAL).await;

@@ -77,36 +77,29 @@ struct TableState {
 /// All that a peer says about itself in one call.
 pub(super) struct PeerHandshake {
     pub(super) hello: Hello,
-    /// The stamps of the peer's boots and the length of its log. A peer that runs Synod's first release sends
-    /// none.
-    pub(super) origin: Option<Origin>,
+    /// The stamps of the peer's boots and the length of its log.
+    pub(super) origin: Origin,
     /// Further facts about the peer's disk, and what it knows of this node's, from the gRPC metadata.
-    pub(super) profile: Option<DiskProfile>,
+    pub(super) profile: DiskProfile,
     /// The length of its log, if the peer calls to report that.
     pub(super) reported_records: u64,
-    /// Whether its release understands membership changes that carry the nodes' network addresses in the
-    /// replicated log.
-    pub(super) reads_addresses: bool,
 }
 
 impl PeerHandshake {
     /// Returns whether the peer only asks if it would be admitted. Nothing is recorded then.
     pub(super) fn is_probe(&self) -> bool {
-        self.origin.as_ref().is_some_and(|origin| origin.is_probe)
+        self.origin.is_probe
     }
 
-    /// Returns whether the peer's log has any record. A peer that sends no origin is assumed to have some.
+    /// Returns whether the peer's log has any record.
     pub(super) fn has_records(&self) -> bool {
-        self.reported_records > 0
-            || self.origin.as_ref().is_none_or(|origin| origin.records > 0)
-            || self.profile.as_ref().is_some_and(|profile| profile.has_records)
+        self.reported_records > 0 || self.origin.records > 0 || self.profile.has_records
     }
 
     fn folder(&self) -> Folder {
         let Hello { disk, folder, boots, .. } = self.hello;
-        let stamp = self.origin.as_ref().and_then(|origin| origin.stamps.get(&boots).copied());
-        let records = self.origin.as_ref().map_or(0, |origin| origin.records);
-        Folder { disk, folder, boots, stamp, records, reads_addresses: self.reads_addresses }
+        let stamp = self.origin.stamps.get(&boots).copied();
+        Folder { disk, folder, boots, stamp, records: self.origin.records }
     }
 }
 
@@ -124,7 +117,7 @@ struct Folder {
     disk: u64,
     /// The random id of the folder.
     folder: u64,
-    /// The latest boot that was heard, and its stamp. The first release stores and sends no stamps.
+    /// The latest boot that was heard, and its stamp. A file of the first release has neither.
     #[serde(default)]
     boots: u64,
     #[serde(default)]
@@ -133,28 +126,23 @@ struct Folder {
     /// shuts down.
     #[serde(default)]
     records: u64,
-    /// Whether the release of that boot can read addresses in the replicated log.
-    #[serde(default)]
-    reads_addresses: bool,
 }
 
 impl Folder {
     /// Says whether the peer has this folder, at the same boot or a later one.
     fn is_continued_by(&self, handshake: &PeerHandshake) -> bool {
         let new = handshake.folder();
-        let origin = handshake.origin.as_ref();
+        let origin = &handshake.origin;
 
         // A node may write records while it is alone, such as for its ballots. So an old copy shows what it
         // lacks only in the length that its log had at the first boot after the known one.
-        let mut boots = handshake.profile.iter().flat_map(|profile| &profile.records_at_boots);
+        let mut boots = handshake.profile.records_at_boots.iter();
         let records_at_next_boot = boots.find(|(boot, _)| **boot > self.boots).map(|(_, records)| *records);
-        let has_known_history = |origin: &Origin| {
-            records_at_next_boot.unwrap_or(origin.records) >= self.records
-                && origin.stamps.get(&self.boots).is_none_or(|stamp| Some(*stamp) == self.stamp)
-        };
+        let has_known_history = records_at_next_boot.unwrap_or(origin.records) >= self.records
+            && origin.stamps.get(&self.boots).is_none_or(|stamp| Some(*stamp) == self.stamp);
         (new.disk, new.folder) == (self.disk, self.folder)
             && ((new.boots, new.stamp) == (self.boots, self.stamp)
-                || new.boots > self.boots && origin.is_none_or(has_known_history))
+                || new.boots > self.boots && has_known_history)
     }
 }
 
@@ -228,17 +216,10 @@ impl PeerTable {
 
     /// Refuses a peer of another cluster, and one whose folder is replaced, lost or an older copy. A peer's
     /// boot is persisted before its messages are accepted.
-    ///
-    /// `takes_replaced_disks` says whether a replaced disk is safe to admit while some node still runs
-    /// Synod's first release.
-    pub(super) async fn admit(
-        &self,
-        handshake: &PeerHandshake,
-        takes_replaced_disks: bool,
-    ) -> Result<(), Status> {
+    pub(super) async fn admit(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, folder, .. } = handshake.hello;
         // The check returns a refusal, or the changes that admitting this peer would make to the table.
-        let check = || self.lock().check(handshake, takes_replaced_disks);
+        let check = || self.lock().check(handshake);
         if !matches!(check()?, Changes { folder: None, lineage: None }) {
             let write_guard = self.writing.clone().lock_owned().await;
             // Check again, because another admission may have changed the table during the wait for the lock.
@@ -258,8 +239,6 @@ impl PeerTable {
         }
 
         if let Some(known) = self.lock().folders.get_mut(&from).filter(|known| known.folder == folder) {
-            // This node may have noted the peer's boot before its own upgrade.
-            known.reads_addresses = handshake.reads_addresses;
             known.records = known.records.max(handshake.reported_records);
         }
         Ok(())
@@ -286,17 +265,6 @@ impl PeerTable {
     fn path_and_folders(&self) -> (PathBuf, BTreeMap<u32, Folder>) {
         let state = self.lock();
         (state.data.clone(), state.folders.clone())
-    }
-
-    /// Returns the peers whose latest known boot was of the first release.
-    pub(super) fn of_first_release(&self) -> Vec<u32> {
-        self.lock().folders.iter().filter(|(_, it)| it.stamp.is_none()).map(|(id, _)| *id).collect()
-    }
-
-    /// Says whether the peer was last seen with a release that can read addresses in the log. `None`: it was
-    /// never seen.
-    pub(super) fn reads_addresses(&self, peer: NodeId) -> Option<bool> {
-        self.lock().folders.get(&peer.0).map(|it| it.reads_addresses)
     }
 
     /// Writes how long the logs of the peers are. If that fails, the file keeps smaller numbers, which are

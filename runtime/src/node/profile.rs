@@ -1,6 +1,8 @@
 //! `DiskProfile`: the facts about data folders that two peers exchange with each call and answer, in order to
-//! notice a lost or replaced folder. `Refusal` records that a peer has rejected this node's folder. A node of
-//! an earlier release sends no profile.
+//! notice a lost or replaced folder. `Refusal` records that a peer has rejected this node's folder.
+//!
+//! The profile also tells whether a peer's release is recent enough. No handshake names a version, but 0.1.3
+//! is the first release whose profile has the key `records_at_boots`. Earlier ones lack it, or send no profile.
 //!
 //! A node's disks are numbered from 0, and each replacement of its data folder gets a higher number. The
 //! cluster must admit a replacement before it counts as that node.
@@ -8,15 +10,21 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::{DiskId, NodeId};
-use tonic::metadata::{MetadataMap, MetadataValue};
+use tonic::{
+    Status,
+    metadata::{MetadataMap, MetadataValue},
+};
 
 use super::lineage::Lineage;
 
 const METADATA_KEY: &str = "synod-profile-bin";
 
-/// The sender's own disk, and what it knows of the receiver's. It travels as JSON in gRPC metadata.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
+/// Follows the name of a peer that sends no profile of 0.1.3 or later.
+pub(super) const IS_TOO_OLD: &str = "runs a release older than 0.1.3: upgrade to 0.1.3 first, or stop all nodes and start them with the new release";
+
+/// The sender's own disk, and what it knows of the receiver's. It travels as JSON in gRPC metadata. A
+/// field that is added needs `#[serde(default)]`, or the last release would be refused as too old.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct DiskProfile {
     /// How often the sender's disk was replaced.
     pub(super) disk: u64,
@@ -46,6 +54,12 @@ pub(crate) struct DiskProfile {
 impl DiskProfile {
     pub(super) fn read(metadata: &MetadataMap) -> Option<DiskProfile> {
         serde_json::from_slice(&metadata.get_bin(METADATA_KEY)?.to_bytes().ok()?).ok()
+    }
+
+    /// Reads the profile in a call or an answer of this peer, or refuses the peer for its release. The code
+    /// is one for which no release stops.
+    pub(super) fn require(peer: NodeId, metadata: &MetadataMap) -> Result<DiskProfile, Status> {
+        DiskProfile::read(metadata).ok_or_else(|| Status::failed_precondition(format!("{peer} {IS_TOO_OLD}")))
     }
 
     pub(super) fn write(&self, metadata: &mut MetadataMap) {

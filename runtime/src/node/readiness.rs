@@ -33,9 +33,8 @@ const LOGGED_EVENTS: [(&str, &str); 7] = [
     ("restored", INSTALLED),
 ];
 
-/// A peer that this node reaches, with the last standing that it sent. Earlier releases send none, and are
-/// assumed to be healthy.
-pub(super) type ReachablePeer = (NodeId, Option<Standing>);
+/// A peer that this node reaches, with the last standing that it sent.
+pub(super) type ReachablePeer = (NodeId, Standing);
 
 /// A peer that has a stream open to this node.
 pub(super) struct HeardPeer {
@@ -202,8 +201,7 @@ impl Readiness {
         }
 
         let leads = leader == self.id;
-        // The target is the index that the node must commit. A leader of an earlier release reports none, so
-        // the node's own last index stands in.
+        // The target is the index that the node must commit.
         let target = match peers.iter().find(|(peer, _)| *peer == leader) {
             // A new leader knows what is committed only when it has committed its own log.
             _ if leads => {
@@ -214,8 +212,7 @@ impl Readiness {
                 }
             }
             None => return Err(format!("it does not reach its leader {leader}")),
-            Some((_, None)) => last_index,
-            Some((_, Some(standing))) if standing.leads => standing.commit_index,
+            Some((_, standing)) if standing.leads => standing.commit_index,
             Some(_) => return Err(format!("its leader {leader} has not said yet what is committed")),
         };
 
@@ -267,15 +264,12 @@ impl Readiness {
         self.end_catch_up(last_index, now);
 
         let count = |among: &[NodeId], condition: &dyn Fn(Standing) -> bool| {
-            peers
-                .iter()
-                .filter(|(peer, standing)| among.contains(peer) && standing.is_none_or(condition))
-                .count()
+            peers.iter().filter(|(peer, standing)| among.contains(peer) && condition(*standing)).count()
         };
         if !leads && count(masters, &|it| it.leads) == 0 {
             return Err("it reaches no master that leads".into());
         }
-        if peers.iter().any(|(_, standing)| standing.is_some_and(|it| it.epoch > epoch)) {
+        if peers.iter().any(|(_, standing)| standing.epoch > epoch) {
             return Err("it has not heard of the chain's latest epoch".into());
         }
 
@@ -317,8 +311,7 @@ impl Readiness {
     /// Returns a peer in this epoch that reports this. One in another epoch speaks of another chain.
     fn peer_that_reports(&self, link: BrokenLink, peers: &[ReachablePeer]) -> Option<NodeId> {
         let is_in_epoch = |id: &NodeId| {
-            let standing = peers.iter().find(|(peer, _)| peer == id).and_then(|(_, standing)| *standing);
-            standing.is_some_and(|standing| standing.epoch == self.standing.epoch)
+            peers.iter().any(|(peer, standing)| peer == id && standing.epoch == self.standing.epoch)
         };
         self.heard.iter().filter(|peer| peer.broken_link == Some(link)).map(|peer| peer.id).find(is_in_epoch)
     }
@@ -409,7 +402,7 @@ mod tests {
         }
 
         /// Evaluates the node a second later, and returns why it is not ready (or "ready") and its log lines.
-        fn evaluate(&mut self, report: Report, peers: &[(u32, Option<Standing>)]) -> (String, String) {
+        fn evaluate(&mut self, report: Report, peers: &[(u32, Standing)]) -> (String, String) {
             self.now += Duration::from_secs(1);
             let peers: Vec<_> = peers.iter().map(|(id, standing)| (NodeId(*id), *standing)).collect();
             let log_lines = self.readiness.evaluate(&report, &self.events, &peers, None, self.now).join("; ");
@@ -421,8 +414,8 @@ mod tests {
         Report::new().term(1).follows(leader.map(NodeId), commit, last)
     }
 
-    fn leader_at(commit_index: u64) -> [(u32, Option<Standing>); 1] {
-        [(1, Some(Standing { leads: true, commit_index, ..Standing::default() }))]
+    fn leader_at(commit_index: u64) -> [(u32, Standing); 1] {
+        [(1, Standing { leads: true, commit_index, ..Standing::default() })]
     }
 
     #[test]
@@ -461,11 +454,6 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_of_an_earlier_release_sends_no_reports_and_needs_none() {
-        assert_eq!(TestNode::new().evaluate(raft_report(Some(1), 7, 7), &[(1, None)]).0, "ready");
-    }
-
-    #[test]
     fn a_node_without_leaders_is_ready_until_it_stops() {
         let mut node = TestNode::new();
         assert_eq!(node.evaluate(Report::new(), &[]).0, "ready");
@@ -478,7 +466,7 @@ mod tests {
         let mut node = TestNode::new();
         let mut report = Report::new();
         report.needs.push(Need::Neighbours(vec![NodeId(1)]));
-        let peers = [(1, Some(Standing::default()))];
+        let peers = [(1, Standing::default())];
 
         let reason = node.evaluate(report.clone(), &peers).0;
         assert_eq!(reason, "the chain cannot commit, because n1 does not reach n2");
@@ -510,8 +498,8 @@ mod tests {
             report.snapshot_index = Some(last);
             report
         };
-        let master = |epoch| (4, Some(Standing { leads: true, epoch, ..Standing::default() }));
-        let server = |epoch| (1, Some(Standing { is_in_chain: true, epoch, ..Standing::default() }));
+        let master = |epoch| (4, Standing { leads: true, epoch, ..Standing::default() });
+        let server = |epoch| (1, Standing { is_in_chain: true, epoch, ..Standing::default() });
         assert_eq!(
             node.evaluate(chain_report("middle", 1, 3), &[server(1)]).0,
             "it reaches no master that leads"

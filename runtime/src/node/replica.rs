@@ -200,14 +200,6 @@ impl EventLoop {
             host.digests().add_own(sample);
         }
 
-        // A node of an earlier release sends no digests, and could not read a snapshot with an expired
-        // output. A node that stays unreachable does not count, or a retired one would keep all outputs
-        // forever.
-        let peers = self.outputs.peers.reachable();
-        if peers.iter().all(|(peer, _)| host.digests().has_heard(*peer)) {
-            host.expire_outputs(replica);
-        } else {
-            host.state().sessions_listed_at = Instant::now();
-        }
+        host.expire_outputs(replica);
     }
 }

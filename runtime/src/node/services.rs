@@ -5,8 +5,7 @@
 //! translate their requests into it. Some algorithms expect a command bare, and others wrapped in
 //! `{"Command":…}`, so both forms are tried.
 //!
-//! Keys are names, but nodes that run Synod's first release know only numeric keys. During a rolling upgrade
-//! from that release, requests are therefore sent by number, or refused if they have no such form.
+//! Keys are names. An algorithm whose requests have only numeric keys gets the number that a name stands for.
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering::Relaxed},
@@ -64,7 +63,7 @@ pub(super) struct Services {
 
 /// The state that all clones of `Services` share.
 pub(super) struct Shared {
-    /// The node's record of its peers, including which of them run the first release.
+    /// The node's record of its peers' data folders.
     peer_table: PeerTable,
     /// The outgoing connections to the peers.
     links: Arc<Links>,
@@ -194,11 +193,6 @@ impl Services {
         request: kv_json::Request<'_>,
     ) -> Result<String, Unanswered> {
         let mut next_form = Some(request);
-        if request.needs_named_keys()
-            && let Err(not_upgraded) = self.check_upgraded().await
-        {
-            next_form = Some(request.by_number().ok_or(not_upgraded)?);
-        }
         let wraps_commands = self.shared.wraps_commands.load(Relaxed);
         while let Some(request) = next_form {
             for is_wrapped in [wraps_commands, !wraps_commands] {
@@ -222,27 +216,6 @@ impl Services {
             _ => format!("{algorithm} has no such request; `synod call` makes those that it has"),
         };
         Err(Status::unimplemented(why).into())
-    }
-
-    /// Fails while a member runs Synod's first release. That node could not read a named key in the log, and
-    /// would stay behind.
-    async fn check_upgraded(&self) -> Result<(), Status> {
-        let mut outdated_ids = self.shared.peer_table.of_first_release();
-        outdated_ids.retain(|id| self.info.live_config.get().config.member(NodeId(*id)).is_some());
-        if outdated_ids.is_empty() {
-            return Ok(());
-        }
-        // A node that Raft has removed may stay in the config, and may never start again. The report has the
-        // current members.
-        let (report, _) = ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
-        if self.info.algorithm == "raft" && report.voters.iter().ne(&self.info.members.ids) {
-            outdated_ids.retain(|id| report.voters.iter().chain(&report.learners).any(|it| it.0 == *id));
-        }
-        let Some(outdated_id) = outdated_ids.first() else { return Ok(()) };
-        let why = format!(
-            "n{outdated_id} was last seen with the first release, which has no such call; upgrade and start n{outdated_id}"
-        );
-        Err(Reason::NotUpgraded.status(why, [("node_id", outdated_id.to_string())]))
     }
 
     /// Makes the leader's span of a forwarded call a child of this node's.
@@ -507,12 +480,7 @@ impl Calls for Services {
 
         // A write by number is rewritten as a write by name, to which the store's size limits always apply. A
         // user's command may look like such a write.
-        let by_name = match self.check_upgraded().await {
-            _ if self.has_user_types() => None,
-            Ok(()) => kv_json::rewrite_by_name(json),
-            Err(not_upgraded) if kv_json::needs_named_keys(json) => return Err(not_upgraded),
-            Err(_) => None,
-        };
+        let by_name = if self.has_user_types() { None } else { kv_json::rewrite_by_name(json) };
 
         let is_rewritten = by_name.is_some();
         let mut answer = self.call_with_json(&request, by_name.unwrap_or_else(|| json.clone())).await;

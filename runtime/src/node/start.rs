@@ -13,7 +13,7 @@ use tracing::{debug_span, field::Empty};
 
 use super::{
     NodeOptions,
-    members::{FirstMembers, is_unused, setting},
+    members::{FirstMembers, is_unused},
     meta::Meta,
     outbound::Greeting,
     peer_table::{PeerTable, identity},
@@ -58,11 +58,13 @@ pub(super) struct Startup<'a> {
 type Greet<'a> = &'a dyn Fn(&Greeting, Duration) -> Result<Vec<GreetingReply>, Error>;
 
 /// A peer admits the node, or says why it does not.
-pub(super) type GreetingReply = (NodeId, Result<Option<DiskProfile>, Status>);
+pub(super) type GreetingReply = (NodeId, Result<DiskProfile, Status>);
 
 /// Returns the profile in which the peer describes itself, whether or not it admits the node.
 pub(super) fn profile_in((_, answer): &GreetingReply) -> Option<DiskProfile> {
-    answer.as_ref().map_or_else(|refusal| DiskProfile::read(refusal.metadata()), Clone::clone)
+    answer
+        .as_ref()
+        .map_or_else(|refusal| DiskProfile::read(refusal.metadata()), |profile| Some(profile.clone()))
 }
 
 /// A data folder whose log has been replayed.
@@ -247,7 +249,7 @@ impl Startup<'_> {
     /// Opens and replays the log, and records this boot in `meta`. `replaced_disk` is the number of the new
     /// disk, if the old one was lost.
     fn boot(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
-        let NodeOptions { config, id, algorithm, node_config, .. } = self.options;
+        let NodeOptions { config, id, algorithm, .. } = self.options;
         let owner =
             Owner { cluster: config.name.clone(), algorithm: algorithm.clone(), node: id.0, replaced_disk };
         let span = debug_span!("recovery", node = %id, records = Empty);
@@ -258,17 +260,6 @@ impl Startup<'_> {
         span.record("records", records);
 
         let mut meta = Meta::read(self.data, &opened.identity)?;
-        // In chain replication, the setting `rejoins` lets a server return with a replaced disk. If the node
-        // ever ran without it, a master of the first release could mistake a replaced disk for the original
-        // one. `meta` therefore remembers such a run.
-        for name in ["rejoins", "chain.rejoins"] {
-            // A folder with records but no stamps is from the first release, in which `rejoins` was off
-            // unless the config set it.
-            let was_off_by_default =
-                meta.stamps.is_empty() && records > 0 && config.settings.iter().all(|(set, _)| set != name);
-            meta.ran_without_rejoins |=
-                setting(node_config, name).is_some_and(|it| it != true || was_off_by_default);
-        }
         meta.may_change_spares |= records == 0 || meta.stamps.is_empty();
 
         // The stamp lets peers tell two copies of a folder apart.

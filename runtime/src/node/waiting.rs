@@ -32,6 +32,7 @@ use super::{
     listener,
     members::FirstMembers,
     outbound::{self, Greeting},
+    profile::DiskProfile,
     start::{OpenedFolder, Startup},
 };
 use crate::{
@@ -148,8 +149,12 @@ fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Statu
     status.metadata_mut().insert(NOT_BEGUN, MetadataValue::from_static("true"));
     let is_for_this_node =
         |it: &Hello| (&it.cluster, &it.algorithm, it.to) == (cluster, &own.algorithm, id.0);
-    if let Some((hello, origin)) = hello.filter(is_for_this_node).zip(origin) {
-        if let Err(refusal) = members.check_peer((id, NodeId(hello.from)), Some(&origin), metadata) {
+    let Some(peer) = hello.filter(is_for_this_node).map(|hello| NodeId(hello.from)) else { return status };
+    if let Err(refusal) = DiskProfile::require(peer, metadata) {
+        return refusal;
+    }
+    if let Some(origin) = origin {
+        if let Err(refusal) = members.check_peer((id, peer), &origin, metadata) {
             return refusal;
         }
         status.metadata_mut().insert(WAITS, MetadataValue::from_static("true"));

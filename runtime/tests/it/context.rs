@@ -49,7 +49,7 @@ fn tracestate_and_baggage_go_from_a_request_through_an_envelope() {
         Context::from_request(values).expect("it is valid")
     };
     let envelope = parse_first_headers(4).to_envelope();
-    // A node of an earlier release reads the first four parts between dashes.
+    // A reader of plain traceparents reads the first four parts between dashes.
     assert!(envelope.starts_with(&format!("{VALID}-")));
     assert_eq!(
         parse_first_headers(1).to_envelope(),

@@ -14,32 +14,66 @@ use std::{
 
 use insta::assert_snapshot;
 use prost::Message;
+use serde_json::{Value as Json, json};
 use synod_runtime::{
     certs,
     proto::{
-        CallRequest, Envelope, Hello, PutRequest, StatusRequest, admin_client::AdminClient,
+        CallRequest, Envelope, Hello, Origin, PutRequest, StatusRequest, admin_client::AdminClient,
         calls_client::CallsClient, kv_client::KvClient, peer_client::PeerClient,
     },
 };
 use synod_runtime_log::codec;
 use synod_tests_child::redacted;
 use tokio_stream::StreamExt;
-use tonic::{Code, Request, Status, metadata::MetadataValue, transport::Channel};
+use tonic::{
+    Code, Request, Status,
+    metadata::{MetadataMap, MetadataValue},
+    transport::Channel,
+};
 use tonic_types::StatusExt;
 
 use crate::{
     adder::AdderMessage,
     calls::block_on,
+    releases::start_peer,
     served::{assert_still_serves, channel, plaintext_config, serve, start_node, tls_config},
 };
 
-/// Returns the handshake of n2: its disk was never replaced, its data folder has the id 5, and this is its
+// These are the keys of a handshake's metadata.
+pub(crate) const HELLO: &str = "synod-hello-bin";
+pub(crate) const ORIGIN: &str = "synod-origin-bin";
+pub(crate) const PROFILE: &str = "synod-profile-bin";
+
+/// Returns the hello of n2: its disk was never replaced, its data folder has the id 5, and this is its
 /// second boot.
 pub(crate) fn hello() -> Hello {
     Hello { cluster: "test".into(), algorithm: "adder".into(), from: 2, to: 1, disk: 0, folder: 5, boots: 2 }
 }
 
-fn envelope(sequence: u64) -> Envelope {
+/// Returns the profile that a node of 0.1.3 sends for this folder.
+pub(crate) fn profile(hello: &Hello) -> Json {
+    json!({
+        "disk": hello.disk, "folder": hello.folder, "has_records": true, "awaits_admission": false, "is_member": true,
+        "lineage": {}, "you_are_member": true, "your_disk": { "number": 0, "nonce": null }, "your_last_disk": null,
+        "records_at_boots": {}, "unreached": [],
+    })
+}
+
+pub(crate) fn set_profile(metadata: &mut MetadataMap, profile: &Json) {
+    metadata.insert_bin(PROFILE, MetadataValue::from_bytes(profile.to_string().as_bytes()));
+}
+
+/// Returns the metadata with which a node of 0.1.3 opens a stream.
+pub(crate) fn handshake(hello: &Hello) -> MetadataMap {
+    let origin = Origin { first_members: "nodes = 2".into(), records: 1, ..Origin::default() };
+    let mut metadata = MetadataMap::new();
+    metadata.insert_bin(HELLO, MetadataValue::from_bytes(&hello.encode_to_vec()));
+    metadata.insert_bin(ORIGIN, MetadataValue::from_bytes(&origin.encode_to_vec()));
+    set_profile(&mut metadata, &profile(hello));
+    metadata
+}
+
+pub(crate) fn envelope(sequence: u64) -> Envelope {
     let mut payload = Vec::new();
     codec::write(&mut payload, &AdderMessage::Early);
     Envelope { from: 2, to: 1, traceparent: String::new(), kind: "Early".into(), payload, sequence }
@@ -51,10 +85,18 @@ fn garbage() -> Envelope {
 
 /// Sends these and then garbage, and returns the error with which the node ends the stream.
 pub(crate) async fn deliver(channel: Channel, hello: Hello, envelopes: Vec<Envelope>) -> Status {
+    deliver_with(channel, handshake(&hello), envelopes).await
+}
+
+pub(crate) async fn deliver_with(
+    channel: Channel,
+    metadata: MetadataMap,
+    envelopes: Vec<Envelope>,
+) -> Status {
     let mut request = Request::new(
         tokio_stream::iter(envelopes).chain(tokio_stream::once(garbage())).chain(tokio_stream::pending()),
     );
-    request.metadata_mut().insert_bin("synod-hello-bin", MetadataValue::from_bytes(&hello.encode_to_vec()));
+    *request.metadata_mut() = metadata;
     match PeerClient::new(channel).deliver(request).await {
         Ok(answers) => answers.into_inner().message().await.expect_err("garbage ends it"),
         Err(status) => status,
@@ -65,6 +107,9 @@ pub(crate) async fn deliver(channel: Channel, hello: Hello, envelopes: Vec<Envel
 #[ignore = "slow"]
 fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
     let config = plaintext_config("peer");
+    // The node takes a new disk only from the process at the peer's address.
+    let new_disk = Hello { folder: 6, boots: 1, disk: 1, ..hello() };
+    let _streams = start_peer(&config, Some(profile(&new_disk)));
     let mut client = start_node(&config);
     block_on(async {
         let deliver = |hello, envelopes| deliver(channel(&config, None), hello, envelopes);
@@ -83,7 +128,7 @@ fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
             (Hello { boots: 1, ..hello() }, vec![envelope(9)], Code::DataLoss),
             (Hello { folder: 6, boots: 9, ..hello() }, vec![envelope(9)], Code::DataLoss),
             // A new folder is admitted if the peer declares that its disk was replaced.
-            (Hello { folder: 6, boots: 1, disk: 1, ..hello() }, vec![envelope(1)], Code::InvalidArgument),
+            (new_disk, vec![envelope(1)], Code::InvalidArgument),
         ] {
             assert_eq!(deliver(hello.clone(), envelopes).await.code(), code, "{hello:?}");
         }

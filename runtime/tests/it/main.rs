@@ -8,6 +8,7 @@ mod merge;
 mod config;
 mod served;
 mod hostile;
+mod releases;
 mod calls;
 mod overload;
 mod health;

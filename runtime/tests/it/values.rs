@@ -76,8 +76,6 @@ impl Node for Emitter {
 
 #[derive(Default)]
 struct Outbox {
-    /// The peer runs an earlier release, which reads only the compact encoding, without field names.
-    has_old_peer: bool,
     /// The client decodes answers to the algorithm's type. Such a client gets an empty text in place of an
     /// answer that it would misread.
     has_typed_client: bool,
@@ -95,10 +93,6 @@ impl Wire for Outbox {
     fn answer(&mut self, _: Caller, answer: Answer<String>) -> bool {
         self.answers.push(answer);
         true
-    }
-
-    fn reads_names(&self, _: NodeId) -> bool {
-        !self.has_old_peer
     }
 
     fn is_typed(&self, _: Caller) -> bool {
@@ -146,17 +140,12 @@ fn a_typed_client_gets_no_changed_answer_directly_or_by_way_of_another_node() {
 }
 
 #[test]
-fn an_old_peer_gets_the_compact_form_unless_it_would_misread_that() {
-    // Returns the value that the peer decodes, if any, and whether its encoding was compact.
-    let sent = |has_old_peer, request| {
-        let mut outbox = Outbox { has_old_peer, ..Outbox::default() };
+fn a_peer_gets_the_names_without_which_it_would_misread_a_value() {
+    let sent = |request| {
+        let mut outbox = Outbox::default();
         node_after_request(1, request, &mut outbox);
-        let payload = outbox.parcels.remove(0).payload;
-        codec::read::<Value>(&payload).ok().map(|value| (value, codec::is_compact(&payload)))
+        codec::read::<Value>(&outbox.parcels.remove(0).payload)
     };
-    let (old_peer, current_peer) = (true, false);
-    let (compact, with_names) = (true, false);
-    assert_eq!(sent(current_peer, "debit"), Some((Value::Debit(Debit { debit: 5 }), with_names)));
-    assert_eq!(sent(old_peer, "debit"), None);
-    assert_eq!(sent(old_peer, "credit"), Some((Value::Credit(Credit { credit: 5 }), compact)));
+    assert_eq!(sent("debit"), Ok(Value::Debit(Debit { debit: 5 })));
+    assert_eq!(sent("credit"), Ok(Value::Credit(Credit { credit: 5 })));
 }

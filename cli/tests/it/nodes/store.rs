@@ -117,10 +117,10 @@ fn a_listing_goes_over_pages_and_what_is_too_long_is_refused() {
 }
 
 /// The first release did not store the names of keys, which `kv list` needs. The folders are of that release,
-/// so n1 and n2 know n3 as a node of that release until it starts.
+/// and n1 and n2 need not wait for n3, which they last saw with it.
 #[test]
 #[ignore = "slow"]
-fn names_are_stored_once_all_members_are_upgraded() {
+fn a_key_of_the_first_release_is_listed_after_its_next_write() {
     let cluster = Cluster::new("store-upgrade", 3);
     cluster.edit(|text| text.replace("\"test\"", "\"compat-raft\""));
     for node in ["n1", "n2", "n3"] {
@@ -128,22 +128,21 @@ fn names_are_stored_once_all_members_are_upgraded() {
     }
     let _upgraded = [1, 2].map(|id| cluster.start(&format!("--id {id}")));
     cluster.prints("kv put during a");
-    for line in ["kv list", "kv cas lock --absent me", r#"call {"named":{"name":"a","op":"delete"}}"#] {
-        cluster.refuses(line, 2, "was last seen with the first release");
-    }
+    cluster.prints("kv cas lock --absent me");
 
     let _last = cluster.start("--id 3");
     for id in 1..=3 {
         cluster.until(&format!("kv list --node {id}"), 0, &[2, 3, 10]);
     }
     let list = || {
-        let output = synod(&cluster.folder, "kv list during --timeout 60s");
+        let output = synod(&cluster.folder, "kv list key- --timeout 60s");
         let unnamed = stderr(&output).split([' ', '.']).find_map(|word| word.parse::<u64>().ok());
         (stdout(&output), unnamed.expect("the old keys have no names"))
     };
     let (listed, unnamed) = list();
     assert_eq!(listed, "");
-    cluster.prints("kv append during b");
-    assert_eq!(list(), ("during\n".to_owned(), unnamed - 1));
-    assert_eq!(cluster.prints("kv get during"), "ab\n");
+    cluster.prints("kv append key-1 b");
+    assert_eq!(list(), ("key-1\n".to_owned(), unnamed - 1));
+    assert_eq!(cluster.prints("kv list during"), "during\n");
+    assert_eq!(cluster.prints("kv get during"), "a\n");
 }

@@ -96,8 +96,8 @@ impl Context {
         Some(context)
     }
 
-    /// Writes the `traceparent` for a peer. The headers follow after a dash, where nodes of earlier releases
-    /// stop reading.
+    /// Writes the `traceparent` for a peer. The headers follow after a dash, where a reader of plain
+    /// `traceparent`s stops.
     pub fn to_envelope(self) -> String {
         let traceparent = self.traceparent();
         match self.headers() {

@@ -10,7 +10,7 @@ use tonic::{Request, metadata::MetadataValue, transport::Endpoint};
 use crate::{
     Config, Error,
     node::{
-        inbound::{ADDRESS, HELLO, ORIGIN, READS_FIELD_NAMES, SENDS_REPORTS},
+        inbound::{ADDRESS, HELLO, ORIGIN},
         members::FIXED_SETTINGS,
         peer_table::PeerTable,
         start::GreetingReply,
@@ -18,6 +18,11 @@ use crate::{
     proto::{Envelope, Hello, Origin, peer_client::PeerClient},
     tls::{self, Tls},
 };
+
+/// A node of 0.1.3 waits for a peer's reports only if the peer sets this key.
+const SENDS_REPORTS: &str = "synod-reports";
+/// A node of 0.1.3 sends the names of fields and variants only to a peer that sets this key.
+const READS_FIELD_NAMES: &str = "synod-names";
 
 /// The handshake that a node sends when it connects to a peer.
 #[derive(Clone)]
@@ -47,7 +52,6 @@ impl Greeting {
         ] {
             request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
         }
-        // This key announces that the node will send reports of its own state beside the stream.
         request.metadata_mut().insert(SENDS_REPORTS, MetadataValue::from_static("1"));
         // The profile describes the present state of this node's data folder, such as whether it has records.
         self.peer_table.profile_for(self.hello.to).write(request.metadata_mut());
@@ -67,7 +71,7 @@ impl Greeting {
         // A probe leaves the stream of messages empty.
         let answer = client.deliver(self.request(tokio_stream::empty::<Envelope>())).await;
         let peer = self.hello.to;
-        // The check fails if a newer disk has replaced that peer.
+        // The check fails if that peer's release is too old, or if a newer disk has replaced it.
         Some((NodeId(peer), answer.and_then(|answer| self.peer_table.check_answer(peer, answer.metadata()))))
     }
 

@@ -5,8 +5,6 @@
 //! another cluster with the same name. The rules tell them apart by `disk`, which counts a node's
 //! replacements, by the random id of each `folder`, and by the [`Lineage`], which has the earliest known
 //! folder of every node. The status `DataLoss` tells a process that its folder is the wrong one.
-//!
-//! Nodes of Synod's first release send no `Origin`, so the past of their folders is unknown.
 use synod_protocol::{DiskId, NodeId};
 use tonic::{Code, Status, metadata::MetadataMap};
 
@@ -29,18 +27,11 @@ const ORIGINAL_DISK: u64 = 0;
 /// folder as this node last saw it.
 impl TableState {
     /// Refuses the peer, or returns what has to be persisted about it.
-    ///
-    /// `takes_replaced_disks` says whether a replaced disk is safe to admit while some node still runs the
-    /// first release.
-    pub(super) fn check(
-        &self,
-        handshake: &PeerHandshake,
-        takes_replaced_disks: bool,
-    ) -> Result<Changes, Status> {
+    pub(super) fn check(&self, handshake: &PeerHandshake) -> Result<Changes, Status> {
         let Hello { from, disk, boots, .. } = handshake.hello;
         self.check_cluster(handshake)?;
         self.check_disk(&handshake.hello, handshake.has_records())?;
-        self.check_folder(handshake, takes_replaced_disks)?;
+        self.check_folder(handshake)?;
         self.check_first_data(handshake)?;
 
         // The operator may have started a replacement by mistake, and persisting its number before the
@@ -49,7 +40,7 @@ impl TableState {
         let is_unconfirmed = if self.first_members.changes_are_in_log() {
             !handshake.has_records()
         } else {
-            handshake.profile.as_ref().is_some_and(|profile| profile.awaits_admission)
+            handshake.profile.awaits_admission
         };
         let awaits_admission = disk > ORIGINAL_DISK && is_unconfirmed;
         // A probe only asks whether the peer would be admitted.
@@ -59,9 +50,7 @@ impl TableState {
 
         let mut lineage = self.lineage();
         lineage.add(from, disk, handshake.hello.folder);
-        if let Some(profile) = &handshake.profile {
-            lineage.merge(&profile.lineage);
-        }
+        lineage.merge(&handshake.profile.lineage);
         let is_known =
             self.folders.get(&from).is_some_and(|known| (known.disk, known.boots) == (disk, boots));
         Ok(Changes {
@@ -73,7 +62,7 @@ impl TableState {
     /// Refuses a node of another cluster with the same name.
     fn check_cluster(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, cluster, disk, .. } = &handshake.hello;
-        let Some(DiskProfile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
+        let DiskProfile { lineage, has_records, .. } = &handshake.profile;
         // A peer whose original disk is empty, or has never met another node, has lost its folder. Such a
         // peer is no second cluster. A node that began alone had no peer to meet.
         let has_met_peers = !lineage.has_only(*from) || self.first_members.ids.len() == 1;
@@ -114,7 +103,7 @@ impl TableState {
     }
 
     /// Refuses a folder that neither continues the known one nor is an acceptable replacement.
-    fn check_folder(&self, handshake: &PeerHandshake, takes_replaced_disks: bool) -> Result<(), Status> {
+    fn check_folder(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, disk, folder, .. } = handshake.hello;
         let known = self.folders.get(&from);
         let is_newer_disk = disk > known.map_or(ORIGINAL_DISK, |known| known.disk);
@@ -132,16 +121,6 @@ impl TableState {
             }
         };
 
-        // A node without stamps runs the first release, which can mistake a peer's replaced disk for its
-        // first one. `takes_replaced_disks` is false where that applies: in chain replication that has run
-        // without `rejoins`, the setting with which even a server's first disk waits for the master's
-        // welcome.
-        let has_first_release_node = handshake.origin.is_none()
-            || self.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
-        if (is_newer_disk || is_wrong_folder) && has_first_release_node && !takes_replaced_disks {
-            let remedy = "upgrade all nodes: until then, a chain that has run without `rejoins` takes no replaced disk";
-            return Err(Status::data_loss(wrong_folder_message(to, from, remedy)));
-        }
         if is_wrong_folder {
             return Err(Status::data_loss(lost_folder_message(to, from, self.last_disk(from).unwrap_or(0))));
         }
@@ -152,7 +131,7 @@ impl TableState {
     fn check_first_data(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, .. } = handshake.hello;
         // A node that gets all its data from its peers has no `began_with`, and matches any peer.
-        let theirs = handshake.origin.as_ref().and_then(|origin| origin.began_with.as_ref());
+        let theirs = handshake.origin.began_with.as_ref();
         let both = self.origin.began_with.as_ref().zip(theirs);
         let Some((ours, theirs)) = both.filter(|(ours, theirs)| ours != theirs) else { return Ok(()) };
         let describe = |digest: &str| match digest {
@@ -169,25 +148,18 @@ impl TableState {
 
 /// Returns the message that `peer` knows another folder of `node`, and how the node can rejoin.
 pub(in crate::node) fn lost_folder_message(peer: u32, node: u32, last_disk: u64) -> String {
-    wrong_folder_message(
-        peer,
-        node,
-        &format!("start the node with --replaced-disk {}", last_disk.saturating_add(1)),
-    )
-}
-
-fn wrong_folder_message(peer: u32, node: u32, remedy: &str) -> String {
     format!(
         "n{peer} knows n{node} with another or a newer data folder, so this one lacks what the node has promised. Bring that folder \
-         back, or {remedy}"
+         back, or start the node with --replaced-disk {}",
+        last_disk.saturating_add(1)
     )
 }
 
 /// Queries about the disks and members that this node knows. `self.report` is the algorithm's latest status,
 /// or `None` before its boot.
 impl TableState {
-    /// Returns the earliest known folder of each node. An earlier release stored no lineage, so the peers
-    /// that were met count too.
+    /// Returns the earliest known folder of each node. A folder of an earlier release has no stored lineage,
+    /// so the peers that were met count too.
     fn lineage(&self) -> Lineage {
         let mut lineage = Lineage::default();
         let Hello { from: own_id, disk: own_disk, folder: own_folder, .. } = self.hello;
@@ -291,14 +263,14 @@ impl PeerTable {
         sender.disk > self.lock().admitted_disk(sender.from).number
     }
 
-    /// Reads the profile of a process that has accepted this node's call. Fails if a newer disk has replaced
-    /// that process as the peer.
+    /// Reads the profile of a process that has accepted this node's call. Fails if its release is too old,
+    /// or if a newer disk has replaced that process as the peer.
     pub(in crate::node) fn check_answer(
         &self,
         peer: u32,
         answer: &MetadataMap,
-    ) -> Result<Option<DiskProfile>, Status> {
-        let Some(profile) = DiskProfile::read(answer) else { return Ok(None) };
+    ) -> Result<DiskProfile, Status> {
+        let profile = DiskProfile::require(NodeId(peer), answer)?;
         let table = &mut *self.lock();
         if table.admitted_disk(peer).supersedes(disk_id(profile.disk, profile.folder)) {
             return Err(Status::failed_precondition(format!("the process there{WAS_REPLACED} as n{peer}")));
@@ -311,7 +283,7 @@ impl PeerTable {
         {
             table.heard_lineage.merge(&profile.lineage);
         }
-        Ok(Some(profile))
+        Ok(profile)
     }
 
     /// Says whether this error comes from a node of another cluster with the same name.
@@ -334,12 +306,10 @@ impl PeerTable {
         let profile = DiskProfile::read(error.metadata());
         let own_disk = disk_id(table.hello.disk, table.hello.folder);
         let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own_disk));
-        let is_genuine_peer = match &profile {
-            Some(it) => it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),
-            // An earlier release does not check the lineage, so it may be a stranger unless this cluster has
-            // met it.
-            None => table.last_disk(peer.0).is_some() || table.first_members.ids.contains(&peer),
-        };
+        // A peer without a profile is too old to take part, so its word does not stop a node with records.
+        let is_genuine_peer = profile.as_ref().is_some_and(|it| {
+            it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder))
+        });
 
         let must_stop =
             !table.has_records || replacement.is_some() || is_genuine_peer && table.is_member(peer.0);

@@ -57,10 +57,6 @@ impl Digests {
         self.compare();
     }
 
-    pub(super) fn has_heard(&self, peer: NodeId) -> bool {
-        self.peers.contains_key(&peer)
-    }
-
     pub(super) fn state_bytes(&self) -> usize {
         self.own.front().map_or(0, |sample| sample.digest.bytes as usize)
     }

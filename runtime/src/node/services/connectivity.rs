@@ -15,11 +15,11 @@ pub(super) struct BrokenLinks {
 }
 
 impl BrokenLinks {
-    /// Collects the links among the leader and these live voters. A node of an earlier release lists none.
+    /// Collects the links among the leader and these live voters.
     pub(super) fn among(leader: NodeId, voters: &[NodeId], replies: &[GreetingReply]) -> BrokenLinks {
         let mut links = Vec::new();
         for (from, reply) in replies.iter().filter(|(from, _)| voters.contains(from)) {
-            let Ok(Some(profile)) = reply else { continue };
+            let Ok(profile) = reply else { continue };
             let unreached = profile.unreached.iter().filter(|to| **to == leader || voters.contains(to));
             links.extend(unreached.map(|to| (*from, *to)));
         }

@@ -243,7 +243,9 @@ impl Services {
                 self.check_new_addresses(&edit, &report, &connected_peers, &probe_replies)?;
                 edit.live = Some(live);
             }
-            self.fill_in_addresses(&mut edit, &config, &report, &involved)?;
+            // Raft's log replicates the addresses that this node knows.
+            let nodes = involved.iter().filter_map(|id| config.member(*id));
+            edit.default_addresses = nodes.map(|node| (node.id, node.address.clone())).collect();
             let Some(_pins) = self.pin_addresses(&edit, &report) else {
                 return Ok(denial_json(json!("ChangeUnderWay")));
             };
@@ -350,9 +352,9 @@ impl Services {
             let known = self.info.live_config.address(*id);
             // Raft waits only for new voters, so nothing else would look at the process there.
             let stays_voter = edit.voters.contains(id) && report.voters.contains(id) && *id != self.info.id;
-            // A peer that accepts the probe may send a `profile`, which describes its disk.
+            // A peer that accepts the probe sends a `profile`, which describes its disk.
             let why = match probe_replies.iter().find(|(peer, _)| peer == id).map(|(_, answer)| answer) {
-                Some(Ok(Some(profile))) if stays_voter && !profile.has_records => {
+                Some(Ok(profile)) if stays_voter && !profile.has_records => {
                     format!(
                         "{id} is a voter already, and the process there has no log. A replacement rejoins by itself once the earlier {id} is off"
                     )
@@ -403,54 +405,6 @@ impl Services {
             self.info.live_config.edit_addresses(|addresses| tokens.push(addresses.pin(*id, address)));
         }
         Some(tokens)
-    }
-
-    /// Adds the addresses that this node knows to the edit, so that Raft's log replicates them. They are left
-    /// out while a member runs an earlier release that cannot read them, and an edit that needs them is then
-    /// refused.
-    fn fill_in_addresses(
-        &self,
-        edit: &mut Edit,
-        config: &Config,
-        report: &Report,
-        involved: &BTreeSet<NodeId>,
-    ) -> Result<(), Status> {
-        // The table says whether a peer's release can read addresses in the log, or `None` if the peer was
-        // never seen.
-        let peer_with_support = |support| {
-            involved
-                .iter()
-                .find(|it| **it != self.info.id && self.shared.peer_table.reads_addresses(**it) == support)
-        };
-
-        let Some(old_peer) = peer_with_support(Some(false)) else {
-            // A node that was never seen may have an earlier release too, so it must not meet addresses that
-            // nobody has asked for.
-            let is_outside_file = |node: &NodeId| self.info.config.member(*node).is_none();
-            // `report.addresses` are those that Raft's log already has.
-            let are_needed = !edit.addresses.is_empty()
-                || !report.addresses.is_empty()
-                || involved.iter().any(is_outside_file);
-            if are_needed || peer_with_support(None).is_none() {
-                let nodes = involved.iter().filter_map(|id| config.member(*id));
-                edit.default_addresses = nodes.map(|node| (node.id, node.address.clone())).collect();
-            }
-            return Ok(());
-        };
-
-        // `old_peer` knows only the nodes in its config file. This node cannot see that file, and assumes
-        // that it equals its own.
-        let is_new = |node: &NodeId| members(report).all(|member| member != *node);
-        let needs_addresses =
-            |node: NodeId| !report.addresses.is_empty() || self.info.config.member(node).is_none();
-        if edit.addresses.is_empty() && !edit.added().filter(is_new).any(needs_addresses) {
-            return Ok(());
-        }
-
-        let why = format!(
-            "{old_peer} was last seen with a release that takes addresses only from its file; upgrade {old_peer}, or go on without it"
-        );
-        Err(Reason::NotUpgraded.status(why, [("node_id", old_peer.0.to_string())]))
     }
 }
 

@@ -30,7 +30,7 @@ impl Services {
         }
     }
 
-    /// The request has no JSON, so a node of an earlier release refuses it.
+    /// Asks the leader by a call that has only metadata, and no JSON.
     async fn read_index(&self) -> Result<u64, Status> {
         let mut request = Request::new(CallRequest::default());
         request.metadata_mut().insert(READ_INDEX, MetadataValue::from_static("true"));

@@ -263,7 +263,7 @@ impl Services {
         loop {
             let own = self.report().await?.commit_index;
             let executed = |node: NodeId| match self.shared.links.get(node) {
-                Some(link) => link.peer_standing().map(|standing| standing.commit_index),
+                Some(link) => Some(link.peer_standing().commit_index),
                 None => own,
             };
             let lagging = Vec::from_iter(nodes.iter().copied().filter(|node| executed(*node) < Some(slot)));

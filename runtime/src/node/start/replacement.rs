@@ -65,8 +65,8 @@ impl Startup<'_> {
         }
 
         let records = 0;
-        // The probe claims the highest possible disk number. Its algorithm is left empty so that peers of
-        // earlier releases refuse it, because a peer of the first release would otherwise store that number.
+        // The probe claims the highest possible disk number. Its empty algorithm tells the peers that it
+        // only asks for the numbers.
         let mut probe =
             self.greeting(Hello { disk: u32::MAX.into(), ..Hello::default() }, &Meta::default(), records);
         probe.hello.algorithm.clear();
@@ -95,7 +95,7 @@ impl Startup<'_> {
             && has_fixed_members
         {
             return Err(Error::Setup(format!(
-                "--replaced-disk: {} does not tell which disks {id} has had. Start or upgrade it, or pass a number that is higher than \
+                "--replaced-disk: {} does not tell which disks {id} has had. Start it, or pass a number that is higher than \
                  any that {id} has had. The peers that answer know none above {}",
                 peer.id,
                 last_disk.unwrap_or(0)
@@ -128,7 +128,7 @@ impl Startup<'_> {
         // The peer must now run on another folder, which is not a later replacement, and which knows this
         // node.
         let lifts_refusal = |(peer, answer): &GreetingReply| {
-            let Ok(Some(profile)) = answer else { return false };
+            let Ok(profile) = answer else { return false };
             *peer == refusal.peer
                 && profile.folder != peer_folder
                 && profile.disk <= peer_disk

@@ -40,7 +40,7 @@ fn a_multi_paxos_cluster_of_format_1_has_all_its_keys() {
 /// folder.
 #[test]
 #[ignore = "slow"]
-fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk_once_all_are_upgraded() {
+fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk() {
     let mut nodes = Nodes::of_format_1("chain", 4, SLOW_FAILURE_DETECTION);
     nodes.start(&[1, 2, 3, 4], "");
     nodes.assert_value("colour", "blue");
