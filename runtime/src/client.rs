@@ -21,9 +21,10 @@ use tonic::{
 use tonic_types::StatusExt;
 
 use crate::{
-    Config, Error, certs, compat,
-    error::reason,
+    Config, Error, certs,
+    error::{other_cluster, reason},
     error_reason::Reason,
+    markers::OTHER_CLUSTER,
     proto::{self, Session, admin_client::AdminClient, calls_client::CallsClient},
     tls::{self, Tls},
 };
@@ -125,23 +126,19 @@ type Channel = InterceptedService<tonic::transport::Channel, CallMetadata>;
 /// Why a call has no outcome. Only after [`Unknown`](CallError::Unknown) may it have taken effect.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum CallError {
-    /// The call has not taken effect. That is the caller's fault, unless [`CallError::is_overload`].
+    /// The call has not taken effect. That is the caller's fault.
     #[error("{0}")]
     Refused(String),
+    /// The cluster has too many calls, and this one has not taken effect. It may succeed later. The text has
+    /// a line for each node that was tried.
+    #[error("the cluster is overloaded, and the call has not taken effect; try again later{0}")]
+    Overloaded(String),
     /// No node could be reached, so the call was not made.
     #[error("no node is reachable; is the cluster up, and is this its config?{0}")]
     Unreachable(String),
     /// The call may have taken effect, or may still do so. The text has a line for each node that was tried.
     #[error("the cluster has not answered in time, and the call may or may not take effect. {0}")]
     Unknown(String),
-}
-
-impl CallError {
-    /// Says whether the cluster refused the call only because it has too many. The same call may succeed
-    /// later.
-    pub fn is_overload(&self) -> bool {
-        compat::is_overload(self)
-    }
 }
 
 /// One address of a node, and the channel to it.
@@ -279,7 +276,7 @@ impl Connections {
             statuses.push(match asked.await {
                 // A node of the first release does not compare the names.
                 Ok(Ok(Ok(status))) if status.get_ref().cluster != self.config.name => {
-                    Err(compat::other_cluster(&status.get_ref().cluster, &self.config.name))
+                    Err(other_cluster(&status.get_ref().cluster, &self.config.name))
                 }
                 // A replacement may have taken over the address.
                 Ok(Ok(Ok(status))) if status.get_ref().id != node.id.0 => {
@@ -425,7 +422,7 @@ impl Connections {
             }
             // A single node of another cluster counts as down. An earlier attempt may have reached the right
             // node at its address.
-            if !failures.contains_key(&self.next) && compat::is_other_cluster(status.message()) {
+            if !failures.contains_key(&self.next) && status.message().starts_with(OTHER_CLUSTER) {
                 of_other_cluster.insert(self.next);
             }
             if of_other_cluster.len() == if self.is_pinned { 1 } else { self.channels.len() } {
@@ -480,7 +477,7 @@ impl Connections {
             was_redirected = leader.is_some();
         }
         let failures: String = failures.values().map(|line| format!("\n  {line}")).collect();
-        Err(if may_start_over { compat::overload_error(&failures) } else { CallError::Unknown(failures) })
+        Err(if may_start_over { CallError::Overloaded(failures) } else { CallError::Unknown(failures) })
     }
 }
 

@@ -3,6 +3,7 @@ use synod_runtime_log::LogError;
 use thiserror::Error;
 
 use crate::ConfigError;
+use crate::markers::OTHER_CLUSTER;
 
 /// Why a node, or a tool around it, cannot go on. [`Error::is_usage`] says whether the operator has to change
 /// something first.
@@ -74,4 +75,10 @@ pub(crate) fn printable(text: &str) -> String {
 pub(crate) fn panic_message(panic: &dyn std::any::Any) -> &str {
     let formatted = panic.downcast_ref::<String>().map(String::as_str);
     formatted.or(panic.downcast_ref::<&str>().copied()).unwrap_or("it has no message")
+}
+
+/// Writes the message for a call that was meant for the cluster `expected`, and has reached a node of
+/// `actual`.
+pub(crate) fn other_cluster(actual: &str, expected: &str) -> String {
+    printable(&format!("{OTHER_CLUSTER}: {actual}, and not {expected}; check the client's config"))
 }

@@ -15,8 +15,8 @@ pub use synod_runtime_log::LogError;
 
 mod node;
 pub use node::{
-    Booting, EmbeddedChannels, LAYOUT, NodeOptions, RunningNode, ServeOptions, is_unused, next_disk, serve,
-    serve_file, stored_first_members,
+    Booting, EmbeddedChannels, LAYOUT, NodeOptions, RunningNode, is_unused, next_disk, serve,
+    stored_first_members,
 };
 mod handle;
 pub use handle::{HandleChannels, HandleError, Leadership, ReplicaHandle};
@@ -33,7 +33,6 @@ pub mod backup;
 mod client;
 pub use client::{CallError, Client, CommandError, Discovery, Operation, Outcome, TypedClient};
 mod block_on;
-mod compat;
 
 mod ports;
 pub use ports::free_ports;

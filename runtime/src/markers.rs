@@ -11,6 +11,9 @@ pub(crate) const MEMBERS_DIFFER: &str = "the first members differ";
 pub(crate) const AWAITS_ADDITION: &str = " is not a first member, and takes part once it is added";
 /// In the error of a process that runs on an old disk, after its node's disk was replaced.
 pub(crate) const WAS_REPLACED: &str = " was replaced";
+/// Begins a node's refusal of a client of another cluster. Nothing else identifies that refusal on the wire,
+/// so the text must not change.
+pub(crate) const OTHER_CLUSTER: &str = "this node is of another cluster";
 /// Names the detail of a status that lists the peers at whose addresses another cluster answers.
 pub const OTHER_CLUSTER_DETAIL: &str = "other_cluster_at";
 /// Begins the reason why a node with a hung disk is not ready.

@@ -91,6 +91,8 @@ const TEST_SEGMENT_BYTES: usize = 64 << 10;
 pub struct NodeOptions {
     /// The whole cluster, with this node's ports and data folder.
     pub config: Config,
+    /// The file that the config was read from. The node follows changes of its addresses.
+    pub file: Option<ConfigFile>,
     /// The node to run, which the config must have.
     pub id: NodeId,
     /// A name such as `raft`. The node refuses peers and data folders with another.
@@ -100,6 +102,8 @@ pub struct NodeOptions {
     /// How often the node's disk was replaced, if its data is lost or damaged. A sound data folder is left
     /// alone.
     pub replaced_disk: Option<u64>,
+    /// This works like `replaced_disk`, and the node asks its peers for the number.
+    pub has_lost_disk: bool,
     /// The node writes its steps to this folder.
     pub record: Option<PathBuf>,
     /// Killing the node loses what it has not synced, and its segments are small. This is for tests.
@@ -109,6 +113,8 @@ pub struct NodeOptions {
     /// A callback that receives the node's metrics at each interval.
     #[allow(clippy::type_complexity, reason = "the field names the function")]
     pub meter: Option<(Duration, Box<dyn FnMut(Vec<Metric>) + Send>)>,
+    /// A node inside another program gets these from [`RunningNode::spawn`], and ignores signals.
+    pub embedding: Option<EmbeddedChannels>,
 }
 
 /// A node of some algorithm, before its log is read.
@@ -169,53 +175,24 @@ fn incarnation(disk: u64, boots: u64) -> u64 {
     (disk << 20).wrapping_add(boots)
 }
 
-/// Runs the node until SIGTERM or SIGINT. It reads its certificates again when they change. If the node has
-/// not shut down ten seconds after the signal, the process exits with 10.
+/// Runs the node until SIGTERM or SIGINT, or an embedded one until its handle stops it. It reads its
+/// certificates again when they change. If the node has not shut down ten seconds after a signal, the process
+/// exits with 10.
 ///
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve(options: NodeOptions, unbooted: Booting) -> Result<(), Error> {
-    ServeOptions::default().serve(options, unbooted)
-}
+    let is_embedded = options.embedding.is_some();
+    let mut folder = None;
+    let result = run(options, unbooted, &mut folder);
 
-/// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of
-/// the file's addresses.
-///
-/// # Errors
-/// The node cannot start, or its disk fails.
-pub fn serve_file(options: NodeOptions, unbooted: Booting, file: ConfigFile) -> Result<(), Error> {
-    ServeOptions { file: Some(file), ..ServeOptions::default() }.serve(options, unbooted)
-}
-
-/// The options of a node that [`NodeOptions`] cannot get without breaking released code.
-#[doc(hidden)]
-#[derive(Default)]
-pub struct ServeOptions {
-    pub file: Option<ConfigFile>,
-    pub embedding: Option<EmbeddedChannels>,
-    /// This works like [`NodeOptions::replaced_disk`], and the node asks its peers for the number.
-    pub has_lost_disk: bool,
-}
-
-impl ServeOptions {
-    /// Runs the node until a signal or its handle stops it.
-    ///
-    /// # Errors
-    /// The node cannot start, or its disk fails.
-    pub fn serve(self, options: NodeOptions, unbooted: Booting) -> Result<(), Error> {
-        let is_embedded = self.embedding.is_some();
-        let mut folder = None;
-        let result = run(options, unbooted, self, &mut folder);
-        if is_embedded {
-            if let Some(folder) = &folder {
-                embedded::wait_until_unlocked(folder);
-            }
-        } else {
-            // The process may exit next, so its last log lines must reach stderr.
-            crate::flush_log();
-        }
-        result
+    if !is_embedded {
+        // The process may exit next, so its last log lines must reach stderr.
+        crate::flush_log();
+    } else if let Some(folder) = &folder {
+        embedded::wait_until_unlocked(folder);
     }
+    result
 }
 
 /// Locks the data folder, replays the log, checks the folder with the peers, boots the algorithm, starts the
@@ -224,7 +201,6 @@ impl ServeOptions {
 fn run(
     mut options: NodeOptions,
     mut unbooted: Booting,
-    ServeOptions { file, mut embedding, has_lost_disk }: ServeOptions,
     locked_folder: &mut Option<Weak<dyn Folder>>,
 ) -> Result<(), Error> {
     if unbooted.needs_connections() {
@@ -234,7 +210,8 @@ fn run(
         )));
     }
     let metrics_callback = options.meter.take();
-    let NodeOptions { config, id, algorithm, node_config, .. } = &options;
+    let mut embedding = options.embedding.take();
+    let NodeOptions { config, file, id, algorithm, node_config, .. } = &options;
     let (id, member) = (*id, config.require(*id)?);
     let nodes_may_change = unbooted.settings().replicates_members();
     if !nodes_may_change && let Some(missing_id) = config.gap() {
@@ -287,7 +264,8 @@ fn run(
         let current = live_config.get();
         runtime.block_on(outbound::greet(&current.config, current.tls.as_ref(), greeting, time_limit))
     };
-    let (begins_with_all, store_limit) = file.map_or((false, None), |it| (it.begin_with_all, it.store_limit));
+    let (begins_with_all, store_limit) =
+        file.as_ref().map_or((false, None), |it| (it.begin_with_all, it.store_limit));
     let startup = Startup {
         options: &options,
         data,
@@ -296,7 +274,6 @@ fn run(
         members: &members,
         greet,
         peer_table: &peer_table,
-        has_lost_disk,
         begins_with_all,
         encodes_field_names: unbooted.has_names(),
     };

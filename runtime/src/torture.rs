@@ -64,16 +64,11 @@ pub struct Plan {
     pub ends_session: fn(&str) -> bool,
     /// The faults end early when this is set.
     pub interrupted: Arc<AtomicBool>,
-}
-
-/// The parts of a plan that [`Plan`] cannot get without breaking released code.
-#[doc(hidden)]
-#[derive(Default)]
-pub struct Extras {
     /// The ports for the extra processes that some mistakes start.
     pub spare_ports: Option<Range<u16>>,
     /// The alternative settings through which [`Fault::Settings`] cycles.
     pub settings: Vec<Vec<(String, String)>>,
+    /// What the algorithm declares for real nodes, such as whether its replicas converge.
     pub declared: Settings,
 }
 
@@ -112,6 +107,8 @@ pub struct Report {
     pub missing: Vec<String>,
     /// The time from the last fault until every client had a response. `None` if some client got none.
     pub serves_after: Option<Duration>,
+    /// `None`: the algorithm does not declare that its replicas converge.
+    pub convergence: Option<Convergence>,
 }
 
 /// The result of reading back the keys that one client has put once each.
@@ -130,47 +127,7 @@ pub struct Witness {
 ///
 /// # Errors
 /// The cluster cannot be started or reached.
-pub fn run(plan: Plan, log: &mut dyn FnMut(Duration, u64, &str)) -> Result<Report, Error> {
-    run_on(plan, None, log)
-}
-
-/// Runs the plan as [`run`] does. The fault [`Fault::AddedNodes`] listens on these ports, if they are given.
-///
-/// # Errors
-/// The cluster cannot be started or reached.
-pub fn run_on(
-    plan: Plan,
-    spare_ports: Option<Range<u16>>,
-    log: &mut dyn FnMut(Duration, u64, &str),
-) -> Result<Report, Error> {
-    run_with(plan, spare_ports, &[], log)
-}
-
-/// Runs the plan as [`run_on`] does. The fault [`Fault::Settings`] adds each of these lists in turn to the
-/// config's settings.
-///
-/// # Errors
-/// The cluster cannot be started or reached.
-pub fn run_with(
-    plan: Plan,
-    spare_ports: Option<Range<u16>>,
-    settings: &[Vec<(String, String)>],
-    log: &mut dyn FnMut(Duration, u64, &str),
-) -> Result<Report, Error> {
-    let extras = Extras { spare_ports, settings: settings.into(), ..Extras::default() };
-    run_with_extras(plan, &extras, log).map(|(report, _)| report)
-}
-
-/// Runs the plan, and then compares the replicas if the algorithm declares that they converge.
-///
-/// # Errors
-/// The cluster cannot be started or reached.
-#[doc(hidden)]
-pub fn run_with_extras(
-    mut plan: Plan,
-    extras: &Extras,
-    log: &mut dyn FnMut(Duration, u64, &str),
-) -> Result<(Report, Option<Convergence>), Error> {
+pub fn run(mut plan: Plan, log: &mut dyn FnMut(Duration, u64, &str)) -> Result<Report, Error> {
     crate::runtime()?.block_on(async {
         let mut own_cluster = None;
         if let Some((launch, proxies)) = plan.own.take() {
@@ -191,9 +148,8 @@ pub fn run_with_extras(
         let ends = Instant::now() + plan.duration;
 
         let mut report = Report::default();
-        let mut nemesis = own_cluster.map(|(launch, local, links)| {
-            nemesis::Nemesis::new(&plan, launch, local, links, &connections, extras)
-        });
+        let mut nemesis = own_cluster
+            .map(|(launch, local, links)| nemesis::Nemesis::new(&plan, launch, local, links, &connections));
         match &mut nemesis {
             Some(nemesis) => nemesis.inject_until(ends, &mut report, &mut log).await?,
             None => wait_until(ends, &plan.interrupted).await,
@@ -223,15 +179,15 @@ pub fn run_with_extras(
         if let Some(puts) = calls.witness_puts {
             report.witness = Some(clients::read_back(&connections, puts, is_serving).await);
         }
-        let convergence = match extras.declared.converging_read() {
-            Some(read) => Some(convergence::check(&plan.config, read, Instant::now() + time_limit).await?),
-            None => None,
-        };
+        if let Some(read) = plan.declared.converging_read() {
+            let deadline = Instant::now() + time_limit;
+            report.convergence = Some(convergence::check(&plan.config, read, deadline).await?);
+        }
         if let Some(nemesis) = &mut nemesis {
             // A last look at the nodes adds unexpected exits and torn records to the report.
             nemesis.observe(&mut report).await;
         }
-        Ok((report, convergence))
+        Ok(report)
     })
 }
 

@@ -15,8 +15,8 @@ use super::{
 use crate::{
     Config, Error,
     block_on::BlockingRuntime,
-    compat,
     error::reason,
+    markers::OTHER_CLUSTER,
     node::affiliation::Affiliation,
     proto::{self, admin_client::AdminClient, kv_client::KvClient},
 };
@@ -144,7 +144,7 @@ impl Client {
     /// Says whether an error of [`Client::statuses`] or [`Client::snapshot`] is about a node of another
     /// cluster.
     pub fn is_of_another_cluster(why: &str) -> bool {
-        compat::is_other_cluster(why)
+        why.starts_with(OTHER_CLUSTER)
     }
 
     /// Asks one node to write a snapshot.

@@ -61,7 +61,9 @@ impl CallSpan {
     pub(super) fn end<T>(mut self, result: &Result<T, CallError>) {
         match result {
             Ok(_) => self.end_as("done", None),
-            Err(CallError::Refused(_)) => self.end_as("refused", Some("the call was refused")),
+            Err(CallError::Refused(_) | CallError::Overloaded(_)) => {
+                self.end_as("refused", Some("the call was refused"))
+            }
             Err(CallError::Unreachable(_)) => self.end_as("unreachable", Some("no node was reached")),
             Err(CallError::Unknown(_)) => self.end_as("unknown", Some("the client got no answer")),
         }

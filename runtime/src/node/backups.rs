@@ -18,7 +18,7 @@ use tonic::{Request, Response, Status};
 use super::{ask_event_loop, calls::QueuedCall, event_loop::Control, members::setting, services::Services};
 use crate::{
     backup::{IDLE_TIMEOUT, archive::Pieces},
-    compat::other_cluster,
+    error::other_cluster,
     proto::{
         Piece, TakeRequest,
         backup_server::{Backup, BackupServer},

@@ -32,7 +32,7 @@ use super::{
 use crate::{
     Error,
     client::CLUSTER,
-    compat::other_cluster,
+    error::other_cluster,
     proto::{
         DESCRIPTORS,
         admin_server::{self, AdminServer},

@@ -45,8 +45,6 @@ pub(super) struct Startup<'a> {
     /// This node's record of its peers' disks and folders, against which it checks their greetings and
     /// answers.
     pub(super) peer_table: &'a PeerTable,
-    /// The operator has passed `--replaced-disk` without a number.
-    pub(super) has_lost_disk: bool,
     /// The config sets `begin_with_all`, so a node with an empty folder waits for all nodes before the
     /// cluster begins.
     pub(super) begins_with_all: bool,

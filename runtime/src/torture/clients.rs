@@ -248,7 +248,7 @@ async fn run_witness(
         let put = Operation::Put { key: key.to_string(), value: key.to_string() };
         match connections.call(session, &put, Instant::now() + TIMEOUT).await {
             Ok(_) => keys.push(key),
-            Err(error @ CallError::Refused(_)) if keys.is_empty() && !error.is_overload() => return None,
+            Err(CallError::Refused(_)) if keys.is_empty() => return None,
             Err(_) => session = shared.new_session(),
         }
     }

@@ -11,8 +11,7 @@ use crate::{Config, Error, Operation, Outcome, client::Connections, proto::Sessi
 const READER_CLIENT_ID: u32 = (u32::MAX >> 1) - 2;
 
 /// The result of comparing the replicas.
-#[doc(hidden)]
-#[derive(Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Convergence {
     Equal,
     /// The nodes of each group agree with each other, and with no other group.

@@ -17,7 +17,8 @@ use super::{Fault, RECOVERY_TIMEOUT, Report, added_nodes::add_nodes};
 use crate::{
     CallError, Config, Error, Launch, Local, Operation,
     client::Connections,
-    compat, next_disk,
+    markers::OTHER_CLUSTER,
+    next_disk,
     node::is_known_to_all,
     proto::{Session, StatusResponse},
 };
@@ -226,7 +227,8 @@ impl FaultInjector<'_> {
             let session = Session { client: u32::MAX >> 1, number: 1 };
             let call = Operation::Call("stranger".into());
             match connections.call(session, &call, tokio::time::Instant::now() + TIMEOUT / 6).await {
-                Err(error) if compat::is_refused_by_other_cluster(&error) => {}
+                // The error has a node's address before its message.
+                Err(CallError::Refused(why)) if why.contains(OTHER_CLUSTER) => {}
                 Err(CallError::Unknown(_) | CallError::Unreachable(_)) => return Ok(None),
                 _ => self.report_failure("a client of another cluster is served".into()),
             }

@@ -17,7 +17,7 @@ use synod_runtime_driver::record_fault_event;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    Extras, Plan, Report,
+    Plan, Report,
     changes::{MemberChanges, latest_chain, move_to_the_tail, write_settings},
     mistakes::FaultInjector,
     proxy::Links,
@@ -137,7 +137,6 @@ pub(super) struct Nemesis<'a> {
     links: Links,
     /// A client's connections to the nodes, for status queries and an operator's calls.
     connections: &'a Connections,
-    extras: &'a Extras,
     /// The state of `Fault::Members`. `begin` requests a change of one node's role, `finish` awaits and
     /// checks its outcome, and `restore` makes all nodes voters again.
     member_changes: MemberChanges<'a>,
@@ -159,7 +158,6 @@ impl<'a> Nemesis<'a> {
         processes: Local,
         links: Links,
         connections: &'a Connections,
-        extras: &'a Extras,
     ) -> Self {
         let rng = Xoshiro256PlusPlus::seed_from_u64(plan.seed);
         Nemesis {
@@ -168,7 +166,6 @@ impl<'a> Nemesis<'a> {
             processes,
             links,
             connections,
-            extras,
             member_changes: MemberChanges::new(&plan.config, connections),
             rng,
             remaining_faults: Vec::new(),
@@ -276,7 +273,7 @@ impl<'a> Nemesis<'a> {
         let count = report.faults.get(&fault).copied().unwrap_or(0);
         let description = if fault == Fault::Members {
             self.change_members(victims[0], report, log).await?
-        } else if let Some(settings) = self.extras.settings.iter().cycle().nth(count as usize) {
+        } else if let Some(settings) = self.plan.settings.iter().cycle().nth(count as usize) {
             write_settings(&self.launch, &self.plan.config, settings)?;
             self.inject(Fault::Crash, &victims, report);
             for id in &victims {
@@ -307,7 +304,7 @@ impl<'a> Nemesis<'a> {
         log: &mut dyn FnMut(&str),
     ) -> Result<Option<String>, Error> {
         let Some(chain) = latest_chain(self.connections).await else {
-            let demotes = self.rng.random_ratio(1, 3) && !self.extras.declared.reconfigures();
+            let demotes = self.rng.random_ratio(1, 3) && !self.plan.declared.reconfigures();
             if let Some(request) = self.member_changes.begin(victim, demotes).await {
                 log(&request);
             }
@@ -352,12 +349,12 @@ impl<'a> Nemesis<'a> {
         };
 
         let description = match fault {
-            Fault::AddedNodes => injector.add_nodes(self.extras.spare_ports.clone()).await?,
+            Fault::AddedNodes => injector.add_nodes(self.plan.spare_ports.clone()).await?,
             Fault::OldDisk => {
                 // With `plan.record`, the nodes write their steps to a trace. A trace has one process for
                 // each node, so no message of the old process may arrive then.
                 let may_partition = self.plan.record.is_none();
-                injector.boot_old_disk(&self.links, self.extras.spare_ports.clone(), may_partition).await?
+                injector.boot_old_disk(&self.links, self.plan.spare_ports.clone(), may_partition).await?
             }
             _ if Fault::MACHINE.contains(&fault) => injector.break_machine(fault).await?,
             _ => injector.make_mistake(fault).await?,

@@ -218,7 +218,7 @@ fn a_call_whose_tries_were_all_refused_has_not_taken_effect() {
     // On a busy machine the deadline may cut a try short, and then the outcome is rightly unknown.
     let mut calls = (0..5).map(|_| call_mocks("all-refused", SHORT_TIMEOUT_SECS, |_| Some(overloaded())));
     let (_, tries) =
-        calls.find(|(result, _)| result.as_ref().is_err_and(CallError::is_overload)).expect("it is refused");
+        calls.find(|(result, _)| matches!(result, Err(CallError::Overloaded(_)))).expect("it is refused");
     assert!(tries.len() <= 7, "the waits double from 10 ms or more: {tries:?}");
 }
 

@@ -40,14 +40,17 @@ fn config(test: &str, has_certs: bool) -> Config {
 pub(crate) fn serve(config: Config) -> Result<(), Error> {
     let options = NodeOptions {
         config,
+        file: None,
         id: NodeId(1),
         algorithm: "adder".into(),
         node_config: serde_json::Value::Null,
         replaced_disk: None,
+        has_lost_disk: false,
         record: None,
         is_forgetful: false,
         ends_with_stdin: false,
         meter: None,
+        embedding: None,
     };
     synod_runtime::serve(options, unbooted_adder())
 }

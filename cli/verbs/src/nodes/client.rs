@@ -286,7 +286,7 @@ fn warn_of_second_cluster(client: &Client) {
 
 pub(super) fn failure(error: CallError) -> Failure {
     match error {
-        CallError::Refused(_) => Failure::usage(error),
+        CallError::Refused(_) | CallError::Overloaded(_) => Failure::usage(error),
         CallError::Unreachable(_) => Failure::environment(error),
         CallError::Unknown(_) => Failure { exit: Exit::Inconclusive, error: error.into() },
     }

@@ -6,7 +6,7 @@ use clap::Args;
 use synod_lab_core::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{
-    ConfigFile, EmbeddedChannels, NodeOptions, ServeOptions,
+    ConfigFile, EmbeddedChannels, NodeOptions,
     config::{MAX_NODES, host},
     metrics::{BOUNDS, Metric, Value},
     signing,
@@ -180,17 +180,19 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Resu
     let ends_with_stdin = args.end_with_stdin;
     let options = NodeOptions {
         config,
+        file: Some(file),
         id,
         algorithm,
         node_config,
         replaced_disk: own.and_then(|it| it.disk),
+        has_lost_disk: reuses_id || own.is_some_and(|it| it.disk.is_none()),
         record,
         is_forgetful,
         ends_with_stdin,
         meter,
+        embedding,
     };
-    let has_lost_disk = reuses_id || own.is_some_and(|it| it.disk.is_none());
-    let served = ServeOptions { file: Some(file), embedding, has_lost_disk }.serve(options, booting);
+    let served = synod_runtime::serve(options, booting);
 
     if let Some(export) = export {
         export.finish(Duration::from_secs(1));

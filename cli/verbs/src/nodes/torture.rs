@@ -21,7 +21,7 @@ use synod_lab_core::{
 };
 use synod_runtime::{
     Config, Launch, free_ports,
-    torture::{self, Call, Convergence, Extras, Fault, Plan, Proxies, Report},
+    torture::{self, Call, Convergence, Fault, Plan, Proxies, Report},
 };
 
 use super::{
@@ -254,9 +254,11 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
         request,
         ends_session,
         interrupted: interrupted.clone(),
+        spare_ports: ports,
+        settings,
+        declared,
     };
-    let extras = Extras { spare_ports: ports, settings, declared };
-    let (mut report, convergence) = torture::run_with_extras(plan, &extras, &mut |at, answered, what| {
+    let mut report = torture::run(plan, &mut |at, answered, what| {
         if !json {
             println!("{:>8.1}s  {:>9} answered  {what}", at.as_secs_f64(), grouped(answered));
         }
@@ -285,7 +287,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     eprintln!("checking {} calls …", grouped(calls.len() as u64));
     let promise = history.judge(1_000_000 + STEPS_PER_CALL * calls.len() as u64);
     let mut verdicts = verdicts(&report, nodes, ((entry.real.promise)(), promise));
-    verdicts.extend(convergence.map(|convergence| convergence_verdict(&convergence, nodes)));
+    verdicts.extend(report.convergence.as_ref().map(|convergence| convergence_verdict(convergence, nodes)));
     let answered = calls.iter().filter(|call| call.returned.is_some()).count() as u64;
     print(&report, &faults, &verdicts, (answered, calls.len() as u64 - answered), &out, json);
     if !json {

@@ -44,7 +44,7 @@ impl Startup<'_> {
 
     /// Says whether the operator has passed `--replaced-disk`, with a number or without (`has_lost_disk`).
     pub(super) fn is_declared_lost(&self) -> bool {
-        self.has_lost_disk || self.options.replaced_disk.is_some()
+        self.options.has_lost_disk || self.options.replaced_disk.is_some()
     }
 
     /// Returns the number for a new folder, unless it is a first disk.
@@ -155,7 +155,7 @@ impl Startup<'_> {
         // option is left over. The first disk of a newcomer is numbered like a replacement, but does not
         // count as a loss.
         let earlier_losses = identity.disk.saturating_sub(self.is_newcomer().into());
-        let mut is_declared = self.has_lost_disk || given_disk > Some(earlier_losses);
+        let mut is_declared = self.options.has_lost_disk || given_disk > Some(earlier_losses);
         // A refusal notes how many records this node had, and the number of the disk that has replaced this
         // one, if any.
         let mut is_empty =
