@@ -46,7 +46,7 @@ mod client;
 mod read;
 mod lease;
 mod slow_disks;
-mod compat;
+mod wire;
 
 mod event;
 pub use event::{MultiPaxosEvent, Objection, View, Why};

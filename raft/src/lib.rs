@@ -153,9 +153,9 @@ mod lease;
 mod follower_read;
 mod sessions;
 
-mod compat;
+mod wire;
 #[doc(hidden)]
-pub use compat::unpack_disk;
+pub use wire::unpack_disk;
 
 // Support for observers and checkers.
 mod symmetry;

@@ -150,7 +150,7 @@ pub enum Body<C> {
     },
     /// The sender's disk was replaced, and it asks to be admitted.
     Join {
-        /// The server's disk. A real node also puts its nonce here (`compat/disk.rs`).
+        /// The server's disk. A real node also puts its nonce here (`wire/disk.rs`).
         disk: u64,
     },
     /// The leader has committed the entry `floor` of its term since it heard of that disk.

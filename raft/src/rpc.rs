@@ -1,4 +1,4 @@
-//! A message as the handlers see it, with one variant for each meaning. `compat` decodes a
+//! A message as the handlers see it, with one variant for each meaning. `wire` decodes a
 //! [`RaftMessage`](crate::RaftMessage) into this.
 use synod_protocol::{Caller, DiskId, Shared, round::Round};
 

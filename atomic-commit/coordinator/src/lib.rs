@@ -45,7 +45,7 @@ use member::{Member, by_name, in_order_of_log};
 mod store;
 use store::{Change, Store};
 
-mod compat;
+mod stored;
 
 /// Runs one transaction at a time across named resources. A coordinator blocks in each call, and starts no
 /// thread.

@@ -12,8 +12,9 @@ use synod_protocol::{ClientId, Data, NodeId};
 use synod_runtime_log::{Log, LogError, OsFolder, Owner, Replay, codec, frame};
 
 use crate::{
-    Error, compat,
+    Error,
     ledger::{Entry, Ledger},
+    stored,
 };
 
 /// A checkpoint replaces the log when it has this size.
@@ -27,14 +28,14 @@ pub(crate) struct State<O, F> {
     pub(crate) latest: Option<(u64, Outcome<O, F, String>)>,
     #[serde(default)]
     pub(crate) ledgers: BTreeMap<String, Ledger>,
-    /// Whether the log was upgraded, and so has also generated the old transaction ids that `compat`
+    /// Whether the log was upgraded, and so has also generated the old transaction ids that `stored`
     /// describes.
     #[serde(default)]
     is_upgraded: bool,
     /// Only an old log has managers. New checkpoints omit this key, which an old release requires, so that
     /// release refuses a checkpoint that it would misread.
-    #[serde(default = "compat::Managers::default", skip_serializing)]
-    managers: compat::Managers<O, F>,
+    #[serde(default = "stored::Managers::default", skip_serializing)]
+    managers: stored::Managers<O, F>,
 }
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
@@ -43,7 +44,7 @@ pub(crate) enum Change<O, F> {
     /// The log was opened with these resources.
     Names(Vec<String>),
     /// Only an old log has such records.
-    Manager(NodeId, compat::Record<O, F>),
+    Manager(NodeId, stored::Record<O, F>),
     /// The caller gets this outcome for the transaction with this number.
     #[serde(rename = "decided")]
     Latest(u64, Outcome<O, F, String>),
@@ -74,7 +75,7 @@ impl<O: Data, F: Data> State<O, F> {
             Change::Manager(id, record) => self.managers.apply(id, &record),
             Change::Latest(number, outcome) => self.latest = Some((number, outcome)),
             Change::Upgraded(ledgers) => {
-                self.managers = compat::Managers::default();
+                self.managers = stored::Managers::default();
                 self.ledgers = ledgers;
                 self.is_upgraded = true;
             }
@@ -133,14 +134,14 @@ impl<O: Data, F: Data> Store<O, F> {
             latest: None,
             ledgers: BTreeMap::new(),
             is_upgraded: false,
-            managers: compat::Managers::default(),
+            managers: stored::Managers::default(),
         };
 
         let opened = Log::open(Arc::new(folder), &owner, CHECKPOINT_BYTES, &mut state);
         let opened = opened.map_err(|error| explain(path, error))?;
 
-        // The lower bound keeps this id distinct from `compat::CLIENT`, which marks the ids of old logs.
-        let client = ClientId((opened.identity.folder as u32).max(compat::CLIENT.0 + 1));
+        // The lower bound keeps this id distinct from `stored::CLIENT`, which marks the ids of old logs.
+        let client = ClientId((opened.identity.folder as u32).max(stored::CLIENT.0 + 1));
         Ok(Store { path: path.into(), log: opened.log, state, client })
     }
 
@@ -158,7 +159,7 @@ impl<O: Data, F: Data> Store<O, F> {
 
     /// Returns whether this log, or a copy of it, may have generated this transaction id.
     pub(crate) fn may_have_named(&self, txn: TxnId) -> bool {
-        txn.client == self.client || self.state.is_upgraded && txn.client == compat::CLIENT
+        txn.client == self.client || self.state.is_upgraded && txn.client == stored::CLIENT
     }
 
     /// Makes the changes durable, and applies them to the state.

@@ -10,12 +10,12 @@
 //!
 //! The initial `members` are the same everywhere, so executing such a change needs no address book.
 //!
-//! A leader of release 0.1.1c or earlier proposes any change unchecked, and introduces no server. Each server
-//! then checks the change against its own address book when it executes the slot. Such a change has to keep
-//! that meaning, and is recognised by its missing introductions.
+//! A log of release 0.1.1c or earlier may hold a change that was proposed unchecked, without introductions.
+//! Each server checks such a change against its own address book when it executes the slot, as it did when
+//! the log was written.
 use synod_protocol::{NodeId, Replicated, StateMachine};
 
-use super::{Config, Request, Schedule, compat::is_introduced};
+use super::{Config, Request, Schedule, wire::is_introduced};
 
 /// Returns the servers that this request names, and that are neither initial members nor introduced.
 pub(crate) fn unknown_to_the_log<S: StateMachine>(

@@ -1,4 +1,4 @@
-//! The messages of phase 2 as the handlers see them. `compat` maps them to the released ones, which document
+//! The messages of phase 2 as the handlers see them. `wire` maps them to those that travel, which document
 //! the fields.
 use alloc::{borrow::Cow, sync::Arc};
 

@@ -23,7 +23,7 @@ pub(crate) struct Compacted {
     /// The entry as of which this server was readmitted after it lost its disk. It votes for no log that ends
     /// before it.
     floor: Option<LastLog>,
-    /// How long a leader's lease may depend on this server. `compat` serializes it.
+    /// How long a leader's lease may depend on this server. `wire` serializes it.
     #[serde(skip)]
     pub(crate) pledge: StoredPledge,
 }

@@ -1,4 +1,4 @@
-//! Maps the released forms of Raft's messages to the records that the specs have in `msgs`.
+//! Maps each form of Raft's messages to the records that the specs have in `msgs`.
 //!
 //! Trace validation compares this JSON with the messages of `Raft.tla` and `FullRaft.tla`. An object with the
 //! key `$set` becomes a TLA+ set.

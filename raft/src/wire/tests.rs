@@ -1,4 +1,4 @@
-//! Each value has the released form, and reads back as it was written.
+//! Each value has the encoded form, and reads back as it was written.
 use alloc::sync::Arc;
 use core::time::Duration;
 
@@ -16,43 +16,43 @@ use crate::{
 const LAST: LastLog = LastLog { last_log_term: Term(2), last_log_index: Index(7) };
 
 #[track_caller]
-fn check(built: Body<u8>, released: Body<u8>, decoded: Rpc<'_, u8>) {
-    assert_eq!(built, released);
+fn check(built: Body<u8>, encoded: Body<u8>, decoded: Rpc<'_, u8>) {
+    assert_eq!(built, encoded);
     assert_eq!(RaftMessage { term: Term(3), body: built }.decode(), decoded);
 }
 
 #[test]
 fn five_forms_of_a_vote_request_decode_to_two() {
     let last_log = LAST;
-    for (campaign, released) in
+    for (campaign, encoded) in
         [(1, Body::PreVote(last_log)), (2, Body::PreVoteAgain { campaign: 2, last_log })]
     {
-        check(Body::pre_vote(campaign, last_log), released, Rpc::PreVote { campaign, last_log });
+        check(Body::pre_vote(campaign, last_log), encoded, Rpc::PreVote { campaign, last_log });
     }
-    for (disk, is_successor, released) in [
+    for (disk, is_successor, encoded) in [
         (0, false, Body::RequestVote(last_log)),
         (0, true, Body::RequestVoteAsSuccessor(last_log)),
         (1, false, Body::RequestVoteWithDisk { disk: 1, last_log, is_successor: false }),
         (2, true, Body::RequestVoteWithDisk { disk: 2, last_log, is_successor: true }),
     ] {
         let candidacy = Candidacy { disk, is_successor };
-        check(Body::request_vote(last_log, candidacy), released, Rpc::RequestVote { last_log, candidacy });
+        check(Body::request_vote(last_log, candidacy), encoded, Rpc::RequestVote { last_log, candidacy });
     }
 }
 
 #[test]
 fn a_vote_keeps_its_campaign_or_its_disk() {
     for granted in [false, true] {
-        for (campaign, released) in
+        for (campaign, encoded) in
             [(1, Body::PreVoteReply { granted }), (2, Body::PreVoteAgainReply { campaign: 2, granted })]
         {
-            check(Body::pre_vote_reply(campaign, granted), released, Rpc::PreVoteReply { campaign, granted });
+            check(Body::pre_vote_reply(campaign, granted), encoded, Rpc::PreVoteReply { campaign, granted });
         }
-        for (disk, released) in [
+        for (disk, encoded) in [
             (0, Body::RequestVoteReply { granted }),
             (1, Body::RequestVoteWithDiskReply { disk: 1, granted }),
         ] {
-            check(Body::vote_reply(disk, granted), released, Rpc::RequestVoteReply { disk, granted });
+            check(Body::vote_reply(disk, granted), encoded, Rpc::RequestVoteReply { disk, granted });
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Reads the messages of Raft that have several released forms, or a packed field.
+//! Reads the messages of Raft that have several forms, or a packed field.
 use synod_raft::{Body, unpack_disk};
 
 pub(super) fn is_pre_vote<C>(body: &Body<C>) -> bool {

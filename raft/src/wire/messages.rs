@@ -1,4 +1,4 @@
-//! Decodes each message into an [`Rpc`], and builds the messages whose released form differs from that.
+//! Decodes each message into an [`Rpc`], and builds the messages whose encoded form differs from that.
 use alloc::sync::Arc;
 
 use synod_protocol::{DiskId, round::Round};

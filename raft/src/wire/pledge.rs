@@ -1,9 +1,9 @@
 //! The record and the message with which a server stores the length of its pledge.
 //!
 //! A pledge is a follower's promise not to vote while a leader's lease may last (`lease.rs`). The record and
-//! the message reuse released variants, with values that have no other meaning. The length is stored as an
-//! empty chunk in the middle of a snapshot, which a server of an earlier release ignores. In a serialized
-//! log, that chunk comes first. The message is a `Stored` of term 0, which has no leader.
+//! the message reuse other variants, with values that have no other meaning. The length is stored as an empty
+//! chunk in the middle of a snapshot. In a serialized log, that chunk comes first. The message is a `Stored` of
+//! term 0, which has no leader.
 use alloc::{string::String, sync::Arc};
 use core::time::Duration;
 

@@ -1,10 +1,8 @@
-//! Serializes [`Members`]. Without addresses they have exactly the four fields that earlier releases read and
-//! write.
+//! Serializes [`Members`]. Without addresses they have exactly the four fields that the oldest logs hold.
 //!
 //! A format such as postcard stores neither the names of fields nor their number. So in binary formats, a
 //! sentinel entry at the end of `calls` marks that `addresses` follows. In every format, the disks are
-//! encoded as entries of a reserved client at the start of `calls`, which a server of an earlier release
-//! reads and passes on. So a disk can be admitted during a rolling upgrade.
+//! encoded as entries of a reserved client at the start of `calls`.
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -51,8 +49,8 @@ fn disks_as_calls(disks: &Disks) -> Vec<(ClientId, u64)> {
     disks.0.iter().flat_map(calls).collect()
 }
 
-/// A leader of an earlier release drops the oldest calls, so the first disk may be incomplete. The server
-/// with that disk then sends `Join` again, until the log records the disk.
+/// In a log of an earlier release, the first disk may be incomplete, because its leader dropped the oldest
+/// calls. The server with that disk then sends `Join` again, until the log records the disk.
 fn take_disks(calls: &mut Vec<(ClientId, u64)>) -> Vec<(NodeId, DiskId)> {
     let end = calls.iter().rposition(|call| *call == DISK_PRECEDES).map_or(0, |last| last + 1);
     let encoded: Vec<_> = calls.drain(..end).collect();

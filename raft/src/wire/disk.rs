@@ -1,7 +1,7 @@
 //! Writes a [`DiskId`] as the one number for which `Join`, `Admit` and the stored members have room.
 //!
-//! A disk without a nonce is its number. Otherwise the number is in the upper half, so that a leader of an
-//! earlier release, which only compares and echoes the value, still sees later disks as greater.
+//! A disk without a nonce is its number. Otherwise the number is in the upper half, and the nonce in the
+//! lower one.
 use synod_protocol::DiskId;
 
 pub(super) fn pack(disk: DiskId) -> u64 {
