@@ -10,10 +10,10 @@ use crate::conform::{
     Conforms, Judge, NodeStep, add_answered_reads, are_all_nodes, read_id, with_first_calls,
 };
 use crate::raft::{FullRaft, Raft, RaftNode};
-use compat::message_of;
 use judge::RaftJudge;
+use wire::message_of;
 
-mod compat;
+mod wire;
 mod judge;
 mod full;
 

@@ -41,7 +41,7 @@ pub use state_view as rows;
 mod spans;
 mod scopes;
 mod memory;
-mod compat;
+mod wire;
 mod conform;
 
 pub use full::report;
@@ -183,7 +183,7 @@ fn renamed_in(what: &StepKind<'_, impl EitherNode>) -> &'static [(&'static str, 
 /// A server emits the same event for the response to a pre-vote as to a vote. Only the message distinguishes
 /// them.
 pub fn renamed<C>(message: &RaftMessage<C>) -> &'static [(&'static str, &'static str)] {
-    if compat::is_pre_vote_reply(&message.body) { &[("GotVote", "GotPreVote")] } else { &[] }
+    if wire::is_pre_vote_reply(&message.body) { &[("GotVote", "GotPreVote")] } else { &[] }
 }
 
 impl Replicates for Raft {

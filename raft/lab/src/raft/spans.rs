@@ -8,7 +8,7 @@ use synod_protocol::{Effect, Input, NodeId, Note, Place, Step, StepKind};
 use synod_raft::{Body, Entry, Index, Payload, RaftEvent, RaftMessage, Term, Timer};
 use synod_telemetry::{LeadershipChange, Milestone, Narrator, TraceKey, first_word};
 
-use super::{EitherNode, captions, compat};
+use super::{EitherNode, captions, wire};
 use crate::spans::Attempts;
 
 /// Remembers the elections that are in progress.
@@ -97,10 +97,10 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             Body::ReadIndexReply { caller, .. } => vec![TraceKey::call(caller.client, caller.number)],
             Body::InstallSnapshot(chunk) => vec![snapshot(from, to, chunk.head.last.last_log_index)],
             Body::InstallPiece(piece) => vec![snapshot(from, to, piece.index())],
-            body if compat::is_from_successor(body) => {
+            body if wire::is_from_successor(body) => {
                 self.elections.of(from, &message.term).into_iter().collect()
             }
-            body if let Some(disk) = compat::joining_disk(body) => vec![admission(from, disk)],
+            body if let Some(disk) = wire::joining_disk(body) => vec![admission(from, disk)],
             _ => Vec::new(),
         }
     }
@@ -121,8 +121,8 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
 
     fn request_span_name(&self, message: &RaftMessage<Command>) -> Option<&'static str> {
         match &message.body {
-            body if compat::is_pre_vote(body) => Some("pre-vote"),
-            body if compat::is_vote_request(body) => Some("vote"),
+            body if wire::is_pre_vote(body) => Some("pre-vote"),
+            body if wire::is_vote_request(body) => Some("vote"),
             Body::AppendEntries(append) if !append.entries.is_empty() => Some("append"),
             _ => None,
         }

@@ -13,8 +13,8 @@ use synod_raft::{
 
 use super::{
     Command,
-    compat::{candidate_disk, id_of, members_of, message_of, part_of, part_of_piece},
     judge::RaftJudge,
+    wire::{candidate_disk, id_of, members_of, message_of, part_of, part_of_piece},
 };
 use crate::{
     conform::{Conforms, Judge, NodeStep, add_answered_reads, names, with_first_calls},
