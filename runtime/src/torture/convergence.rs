@@ -13,6 +13,7 @@ const READER_CLIENT_ID: u32 = (u32::MAX >> 1) - 2;
 /// The result of comparing the replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Convergence {
+    /// All nodes gave the same answer.
     Equal,
     /// The nodes of each group agree with each other, and with no other group.
     Diverged(Vec<String>),

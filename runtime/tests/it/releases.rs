@@ -1,11 +1,7 @@
 //! A node refuses a peer whose release is older than 0.1.3, whichever of them calls, and keeps serving.
 //!
 //! The tests act as n2, with the handshake of each release.
-use std::{
-    sync::{Arc, mpsc},
-    thread,
-    time::Duration,
-};
+use std::{sync::mpsc, thread, time::Duration};
 
 use insta::assert_snapshot;
 use serde_json::Value as Json;
@@ -18,6 +14,7 @@ use synod_runtime::{
 };
 use tonic::{
     Code, Request, Response, Status, Streaming,
+    service::Routes,
     transport::{Server, server::TcpIncoming},
 };
 
@@ -73,8 +70,11 @@ pub(crate) fn start_peer(config: &Config, profile: Option<Json>) -> mpsc::Receiv
         block_on(async {
             let incoming = TcpIncoming::bind(address).expect("the port is free");
             listens.send(()).expect("the test waits");
-            let service = PeerServer::from_arc(Arc::new(MockPeer { profile, streams }));
-            Server::builder().add_service(service).serve_with_incoming(incoming).await.expect("it serves");
+            // A client that asks here must go on to n1.
+            let unavailable = async || Status::unavailable("ask n1").into_http::<axum::body::Body>();
+            let routes = Routes::new(PeerServer::new(MockPeer { profile, streams }));
+            let routes = routes.into_axum_router().fallback(unavailable).into();
+            Server::builder().add_routes(routes).serve_with_incoming(incoming).await.expect("it serves");
         });
     });
     listening.recv().expect("it listens");
