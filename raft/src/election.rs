@@ -21,7 +21,7 @@ use crate::{
     message::{Body, LastLog},
     node::{Role, Timer},
     record::Record,
-    rpc::Candidacy,
+    rpc::{Candidacy, Rpc},
 };
 
 /// The candidate's side.
@@ -148,6 +148,19 @@ impl<S: StateMachine> Server<S> {
 
 /// Becoming a follower.
 impl<S: StateMachine> Server<S> {
+    /// Returns whether the sender claims to lead the very term that this server leads. By Election Safety, no
+    /// correct server does.
+    pub(crate) fn is_from_rival_leader(&self, term: Term, rpc: &Rpc<'_, S::Command>) -> bool {
+        let is_from_leader = matches!(
+            rpc,
+            Rpc::AppendEntries { .. }
+                | Rpc::Heartbeat { .. }
+                | Rpc::InstallSnapshot(_)
+                | Rpc::InstallPiece(_)
+        );
+        is_from_leader && self.is_leader() && term == self.current_term()
+    }
+
     /// Follows a server whose message shows that it leads the current term.
     pub(crate) fn follow(&mut self, leader: NodeId, out: &mut Effects<Self>) {
         assert!(

@@ -217,6 +217,7 @@ impl<S: StateMachine> Server<S> {
     /// Spec: RaftSnapshots!InstallSnapshot · §7
     fn install_pieces(&mut self, leader: NodeId, last: &SnapshotPiece<S::Command>, out: &mut Effects<Self>) {
         let index = last.index();
+        assert!(index > self.commit_index, "State Machine Safety: a snapshot takes back no committed entry");
         let pieces = Arc::from([last.clone()]);
         let state = self.large.arriving.take().expect("State Machine Safety: the last piece was just added");
 

@@ -72,6 +72,9 @@
 //! | 4 | Leader Completeness | what is committed is in the log of every later leader |
 //! | 5 | State Machine Safety | no two servers apply different entries at an index |
 //!
+//! A server also asserts what its own code guarantees, where it relies on that. No message trips an
+//! assertion: one that visibly contradicts Figure 3 is ignored with [`RaftEvent::IgnoredNonsense`].
+//!
 //! # Beyond Figure 2
 //!
 //! [`Raft`] has fixed members and keeps its whole log. It wraps [`Server`], which is the type for a

@@ -198,7 +198,7 @@ impl<S: StateMachine> Node for Server<S> {
     /// (§5.1). Then dispatches the message. Each handler deals with stale terms itself.
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>) {
         let (term, rpc) = (message.term, message.decode());
-        if let Some(ignored) = self.reason_to_ignore(from, &rpc) {
+        if let Some(ignored) = self.reason_to_ignore(from, term, &rpc) {
             return out.note(ignored);
         }
         // A server with a replaced disk neither votes nor stores entries until it is admitted (`rejoin.rs`).
@@ -406,10 +406,10 @@ impl<S: StateMachine> Server<S> {
         self.settings.members.len() + self.settings.spares.len() == 1
     }
 
-    /// Returns why a message is ignored: it is from an unknown node or from another cluster. Its term is then
-    /// ignored too. Membership does not matter, because this server's log may lack the change that added the
-    /// sender (dissertation §4.1).
-    fn reason_to_ignore(&self, from: NodeId, rpc: &Rpc<'_, S::Command>) -> Option<RaftEvent> {
+    /// Returns why a message is ignored: it is from an unknown node or from another cluster, or it contradicts
+    /// Figure 3. Its term is then ignored too. Membership does not matter, because this server's log may lack
+    /// the change that added the sender (dissertation §4.1).
+    fn reason_to_ignore(&self, from: NodeId, term: Term, rpc: &Rpc<'_, S::Command>) -> Option<RaftEvent> {
         // A server sends only these messages to itself, and never sends them to another.
         let is_to_itself = matches!(rpc, Rpc::LogStored { .. } | Rpc::PledgeStored(_));
         match rpc {
@@ -421,6 +421,10 @@ impl<S: StateMachine> Server<S> {
             {
                 let (index, why) = (head.last.last_log_index, SnapshotRefusal::OtherCluster);
                 Some(RaftEvent::IgnoredSnapshot { from, index, why })
+            }
+            _ if self.is_from_rival_leader(term, rpc) => Some(RaftEvent::IgnoredNonsense { from }),
+            Rpc::AppendEntries { append, .. } if self.would_cut_committed(term, append) => {
+                Some(RaftEvent::IgnoredNonsense { from })
             }
             _ => None,
         }

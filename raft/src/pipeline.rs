@@ -30,6 +30,7 @@ impl<S: StateMachine> Server<S> {
             && progress.sending.is_none()
         {
             let previous = progress.next_index.previous();
+            assert!(previous >= progress.match_index, "Progress: no acknowledged entry is sent again");
             if previous < log.base() {
                 return self.ask_about_snapshot(peer, out);
             }

@@ -126,6 +126,10 @@ impl<S: StateMachine> Server<S> {
 
     /// Spec: RaftReads!StartRound · dissertation §6.4
     pub(crate) fn start_round(&mut self, out: &mut Effects<Self>) {
+        assert!(
+            self.has_committed_in_its_term(),
+            "Linearizability: a leader reads only if it knows all commits"
+        );
         let term = self.current_term();
         // A lease counts from when its round began. Without leases, the clock is not read and this is `None`.
         let now = self.lease_clock(out);

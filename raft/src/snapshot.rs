@@ -161,6 +161,7 @@ impl<S: StateMachine> Server<S> {
         };
 
         let base = self.first_needed();
+        assert!(base <= index, "State Machine Safety: a log drops only the entries that its snapshot covers");
         out.note(RaftEvent::TookSnapshot { index, base, bytes: snapshot.head.bytes });
         self.keep_what_is_being_sent(out);
         self.persistent.write(Record::Snapshot { snapshot, base }, out);

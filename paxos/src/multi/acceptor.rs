@@ -70,6 +70,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Writes the new votes for slots that the log still has, or only the promise if nothing else is new.
     fn vote(&mut self, accept: &Phase2a<'_, S::Command>, out: &mut Effects<Self>) {
         let Phase2a { ballot, first, values, .. } = accept;
+        assert!(*ballot >= self.promised(), "P1a: an acceptor votes in no ballot before its promise");
+
         // A resent message may begin with slots that are compacted, or that have this ballot's vote already.
         let is_written = |slot: Slot| {
             slot <= self.persistent.cut

@@ -119,6 +119,11 @@ impl<S: StateMachine> MultiPaxos<S> {
         let values: Arc<[Value<_>]> = slots.map_or_else(Arc::default, |(first, last)| {
             self.persistent.votes.range(first..=last).map(|(_, vote)| vote.value.clone()).collect()
         });
+        assert!(
+            slots.is_none_or(|(first, last)| first.plus(values.len()) == last.next()),
+            "Agreement: a leader has a vote for each slot that it sends, so no value shifts to another slot"
+        );
+
         let accept = Phase2a {
             ballot: self.promised(),
             first: slots.map_or(Slot::ZERO, |(first, _)| first),

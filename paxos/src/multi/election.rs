@@ -91,6 +91,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             self.follow(None, out);
         }
 
+        assert!(ballot > self.promised(), "Agreement: a server begins no ballot twice");
         let chosen = self.chosen;
         out.note(MultiPaxosEvent::Prepared { ballot, chosen });
         // Each further round of ballots without a leader lengthens the election timeout.

@@ -227,6 +227,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Spec: MultiPaxos!TakeSnapshot
     fn take_snapshot(&mut self, out: &mut Effects<Self>) {
         let through = self.chosen;
+        assert!(self.executed == through, "Agreement: a snapshot has executed all the slots that it names");
         let last = self.persistent.snapshot.as_ref();
         let every = out.threshold("snapshot_slots", self.config.snapshot_every);
         let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(every);
@@ -245,6 +246,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         let min_cut = self.persistent.cut.max(early.unchecked_change.unwrap_or_default());
         let kept = if early.is_requested { 0 } else { self.slots_to_keep(limits) };
         let cut = through.minus(kept).max(min_cut);
+        assert!(cut <= through, "Agreement: an acceptor drops only the votes that its snapshot replaces");
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });
 
         let schedule = self.schedule.clone();

@@ -126,7 +126,9 @@ impl<S: StateMachine> MultiPaxos<S> {
         latest: BTreeMap<Slot, Vote<S::Command>>,
         out: &mut Effects<Self>,
     ) {
+        assert!(self.executed == self.chosen, "Agreement: a new leader knows the acceptors of its window");
         let recovered = latest.keys().next_back().copied().unwrap_or(self.chosen);
+        assert!(recovered >= self.chosen, "Agreement: a new leader recovers only the slots that are open");
         out.note(MultiPaxosEvent::BecameLeader { ballot: self.promised(), recovered });
 
         self.role = Role::Leader(Leadership {
@@ -244,6 +246,14 @@ impl<S: StateMachine> MultiPaxos<S> {
         let (me, ballot, chosen) = (self.id, self.promised(), self.chosen);
         let Role::Leader(leadership) = &mut self.role else { return };
         let last = first.plus(values.len() - 1);
+        assert!(ballot.proposer == me, "Agreement: a ballot has one proposer");
+        assert!(first > chosen, "Agreement: a chosen slot gets no other proposal");
+        assert!(last <= chosen.plus(self.config.window), "Agreement: a leader proposes within its window");
+        debug_assert!(
+            self.schedule.is_promised_by(&leadership.promises),
+            "Agreement: a leader proposes only with a phase-1 quorum of each configuration"
+        );
+
         out.note(MultiPaxosEvent::Proposed { ballot, first, last, no_ops });
 
         leadership.runs.push_back(Run { first, last, voters: vec![me], is_old: false });
@@ -310,6 +320,10 @@ impl<S: StateMachine> MultiPaxos<S> {
         // Only the chosen prefix is removed. A run behind an open one waits for it.
         let runs = leadership.runs.iter().take_while(|run| self.is_chosen(run)).count();
         let Role::Leader(leadership) = &mut self.role else { return false };
+        assert!(
+            leadership.runs.front().is_none_or(|run| run.first == self.chosen.next()),
+            "Agreement: the open runs begin right after the chosen slots"
+        );
         let Some(run) = leadership.runs.drain(..runs).next_back() else { return false };
         out.note(MultiPaxosEvent::Chose { ballot, through: run.last });
         self.execute(run.last, out);

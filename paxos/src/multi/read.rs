@@ -84,6 +84,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             // Without a lease, a read needs a confirmed round that began after the read arrived.
             let ready = asked.iter().take_while(|(round, ..)| holds_lease || *round < confirmed).count();
             if ready > 0 {
+                assert!(self.executed == self.chosen, "Linearizability: a read sees every chosen slot");
                 out.note(MultiPaxosEvent::AnsweredReads { ballot, reads: ready as u64 });
                 for (_, caller, command) in asked.drain(..ready) {
                     let machine = self.replicated.state_machine();

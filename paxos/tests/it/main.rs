@@ -15,6 +15,7 @@ mod large_state;
 mod slow_disks;
 mod flow_control;
 mod bad_input;
+mod corrupted_messages;
 mod far_slots;
 mod stage;
 mod dialogues;

@@ -1,5 +1,4 @@
-//! Bad input is refused, ignored with an event, or survived. The only panics are assertions that name their
-//! invariant.
+//! Bad input is refused, ignored with an event, or survived. No message makes a server panic.
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
@@ -51,6 +50,9 @@ fn bad_input_is_ignored() {
         (1, 2, 1, append(0, 0, &[1, 0]), "terms that decrease, from the real leader"),
         (3, 2, 1, append(0, 0, &[0, 1]), "an entry of no term"),
         (3, 2, 1, append(u64::MAX, u64::MAX, &[]), "a log of a later term"),
+        (2, 1, 1, append(1, 1, &[1]), "a second leader of the term"),
+        (2, 1, 1, Body::Heartbeat { committed: last(1, 1), round: 0 }, "a second leader's heartbeat"),
+        (2, 1, 2, append(0, 0, &[2]), "a later leader that lacks a committed entry"),
         (2, 1, 1, reply(0, matched(2)), "more than was sent"),
         (2, 1, 1, reply(0, matched(u64::MAX)), "the last entry of all"),
         (2, 1, 1, reply(1, matched(1)), "a round that did not begin"),
@@ -285,9 +287,6 @@ fn any_input(near_max: bool) -> impl Strategy<Value = Whatever> {
     ]
 }
 
-/// The only allowed panics. They detect members that violate Raft's own guarantees.
-pub(crate) const ALLOWED_PANICS: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
-
 proptest! {
     /// A server answers, ignores or refuses any message, timer and request, even with numbers near
     /// `u64::MAX`. Its term never decreases, and its disk agrees with its memory.
@@ -296,20 +295,14 @@ proptest! {
     fn a_server_survives_whatever_comes(members in 1..4u32, inputs in prop_oneof![vec(any_input(false), 0..60), vec(any_input(true), 0..60)]) {
         let config = Config { max_entries_per_append: 2, ..Config::new((1..=members).map(n)) };
         let mut last_term = Term(0);
-        let mut checked = Ok(());
-        let panic_message = catch_panic(|| {
-            checked = survives::<Server>(&config, n(1), &inputs, |node, disk| {
-                let grew = node.current_term() >= last_term;
-                last_term = node.current_term();
-                let same = (node.current_term(), node.voted_for()) == (disk.current_term, disk.voted_for)
-                    && *node.log() == disk.log
-                    && node.commit_index() <= node.log().last_index();
-                if grew && same { Ok(()) } else { Err(format!("{node:?}, disk {disk:?}")) }
-            });
+        let checked = survives::<Server>(&config, n(1), &inputs, |node, disk| {
+            let grew = node.current_term() >= last_term;
+            last_term = node.current_term();
+            let same = (node.current_term(), node.voted_for()) == (disk.current_term, disk.voted_for)
+                && *node.log() == disk.log
+                && node.commit_index() <= node.log().last_index();
+            if grew && same { Ok(()) } else { Err(format!("{node:?}, disk {disk:?}")) }
         });
         checked.map_err(TestCaseError::fail)?;
-        if let Some(text) = panic_message {
-            prop_assert!(ALLOWED_PANICS.iter().any(|name| text.starts_with(name)), "{text}");
-        }
     }
 }

@@ -1,4 +1,4 @@
-//! On any input, a server panics only by an assert that names its invariant.
+//! On any input, a server does not panic, and neither does its next boot.
 //!
 //! Random messages alone hardly ever make a leader that sends a snapshot. So they are mixed into the real
 //! traffic of a cluster.
@@ -12,11 +12,13 @@ use proptest::{
 };
 use synod_kv::{Command, Store};
 use synod_protocol::{Caller, ClientId, Event, Shared, by_hand};
-use synod_raft::{Body, Chunk, Entry, Index, Members, Payload, RaftMessage, Request, Server, Term, Timer};
+use synod_raft::{
+    Body, Chunk, Entry, Index, Members, Payload, RaftMessage, Request, Server, SnapshotPiece, Term, Timer,
+};
 
 use super::{install::with_n3_behind, servers::*};
 use crate::{
-    bad_input::{self, ALLOWED_PANICS, catch_panic},
+    bad_input,
     cluster::{append_entries, n},
 };
 
@@ -39,6 +41,11 @@ enum Action {
     FireAll(&'static [Timer]),
     /// This many messages arrive. The second number takes the place of the offsets in those about snapshots.
     Deliver(usize, Option<u64>),
+    /// The receiver of the next message gets a copy of it, in which the number at this position has this value.
+    Corrupt {
+        position: usize,
+        value: u64,
+    },
     Restart {
         wipes: bool,
     },
@@ -122,9 +129,20 @@ fn action() -> BoxedStrategy<Action> {
         3 => (0..TIMERS.len()).prop_map(|index| Action::FireAll(&TIMERS[index..=index])),
         5 => (0..40usize, prop::option::weighted(0.3, prop_oneof![number(), 0..200u64]))
             .prop_map(|(messages, offset)| Action::Deliver(messages, offset)),
+        4 => (0..1000usize, number()).prop_map(|(position, value)| Action::Corrupt { position, value }),
         1 => prop::bool::weighted(0.3).prop_map(|wipes| Action::Restart { wipes }),
     ]
     .boxed()
+}
+
+/// Replaces one number of a message. Returns `None` if the value does not fit its field.
+fn corrupted(message: &RaftMessage<Command>, position: usize, value: u64) -> Option<RaftMessage<Command>> {
+    let json = serde_json::to_vec(message).ok()?;
+    let mut runs = Vec::from_iter(json.chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()));
+    // The text begins with a brace, so every second run is a number.
+    let (numbers, value) = (runs.len() / 2, value.to_string());
+    runs[position % numbers * 2 + 1] = value.as_bytes();
+    serde_json::from_slice(&runs.concat()).ok()
 }
 
 /// Applies an action at server `id`, and checks all servers.
@@ -149,11 +167,19 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
                 cluster.drop_if(|envelope| envelope.to > n(4));
                 let Some(next) = cluster.network.first_mut() else { break };
                 if let Body::InstallSnapshot(Chunk { offset, .. })
+                | Body::InstallPiece(SnapshotPiece { offset, .. })
                 | Body::InstallSnapshotReply { received: offset, .. } = &mut next.message.body
                 {
                     *offset = wrong.map_or(*offset, |wrong| wrong as usize);
                 }
                 cluster.deliver_one(|_| true);
+            }
+        }
+        Action::Corrupt { position, value } => {
+            if let Some(next) = cluster.network.iter().find(|envelope| envelope.to <= n(4))
+                && let Some(message) = corrupted(&next.message, position, value)
+            {
+                cluster.hand(next.from.0, next.to.0, message);
             }
         }
         Action::Restart { wipes } => {
@@ -190,11 +216,12 @@ fn check_servers(cluster: &Unwatched) {
 
 /// Returns four servers that n1 leads. With `sends_snapshot`, n1 has compacted its log and is adding n4,
 /// which needs the snapshot.
-fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Unwatched {
+fn start(voters: u32, [send_early, has_leases, sends_snapshot, has_pieces]: [bool; 4]) -> Unwatched {
     let mut settings = settings(voters, small_snapshots);
     settings.spares = (voters + 1..=4).map(n).collect();
     settings.send_early = send_early;
     settings.lease_drift_ppm = has_leases.then_some(0);
+    settings.snapshot_piece_bytes = has_pieces.then_some(40);
     settings.follower_reads = true;
     settings.max_entries_per_apply = Some(2);
 
@@ -211,35 +238,41 @@ fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Un
     cluster
 }
 
-#[test]
-#[ignore = "slow"]
-fn servers_survive_whatever_comes() {
-    let config = Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() };
-    let mut runner = TestRunner::new(Config { cases: config.cases * 4, ..config });
+/// Runs this many cases, and returns the names of their events.
+fn survive(cases: u32) -> BTreeSet<&'static str> {
+    let config =
+        Config { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() };
+    let mut runner = TestRunner::new(config);
     let events_seen = RefCell::new(BTreeSet::new());
-    let cases = (1..=3u32, any::<[bool; 3]>(), vec((1..=6u32, action()), 0..150));
+    let cases = (1..=3u32, any::<[bool; 4]>(), vec((1..=6u32, action()), 0..150));
 
     let outcome = runner.run(&cases, |(voters, switches, actions)| {
         let mut cluster = start(voters, switches);
-        let error = catch_panic(|| {
-            for (id, action) in actions {
-                // The numbers that no server has stand for the leader, where most can go wrong.
-                let leader = cluster.ids().find(|id| cluster.node(*id).is_leader()).unwrap_or(1);
-                act(&mut cluster, if id > 4 { leader } else { id }, action);
-            }
-        });
+        for (id, action) in actions {
+            // The numbers that no server has stand for the leader, where most can go wrong.
+            let leader = cluster.ids().find(|id| cluster.node(*id).is_leader()).unwrap_or(1);
+            act(&mut cluster, if id > 4 { leader } else { id }, action);
+        }
         events_seen.borrow_mut().extend(cluster.events().iter().map(|(_, event)| event.name()));
-        prop_assert!(
-            error.iter().all(|error| ALLOWED_PANICS.iter().any(|name| error.starts_with(name))),
-            "{error:?}"
-        );
         Ok(())
     });
     outcome.unwrap_or_else(|failure| panic!("{failure}"));
+    events_seen.into_inner()
+}
 
+#[test]
+fn no_message_makes_a_server_panic() {
+    let events_seen = survive(40);
+    assert!(events_seen.contains("ignored_nonsense") && events_seen.contains("installed_snapshot"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn servers_survive_whatever_comes() {
+    let events_seen = survive(Config::default().cases * 4);
     let required_events = "offered_snapshot installed_snapshot ignored_snapshot was_removed admitted read_by_lease answered_follower_read \
                 expired_sessions out_of_terms";
     for event in required_events.split(' ') {
-        assert!(events_seen.borrow().contains(event), "no case came as far as {event}");
+        assert!(events_seen.contains(event), "no case came as far as {event}");
     }
 }
