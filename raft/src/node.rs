@@ -406,9 +406,9 @@ impl<S: StateMachine> Server<S> {
         self.settings.members.len() + self.settings.spares.len() == 1
     }
 
-    /// Returns why a message is ignored: it is from an unknown node or from another cluster, or it contradicts
-    /// Figure 3. Its term is then ignored too. Membership does not matter, because this server's log may lack
-    /// the change that added the sender (dissertation §4.1).
+    /// Returns why a message is ignored: it is from an unknown node or from another cluster, or it
+    /// contradicts Figure 3. Its term is then ignored too. Membership does not matter, because this server's
+    /// log may lack the change that added the sender (dissertation §4.1).
     fn reason_to_ignore(&self, from: NodeId, term: Term, rpc: &Rpc<'_, S::Command>) -> Option<RaftEvent> {
         // A server sends only these messages to itself, and never sends them to another.
         let is_to_itself = matches!(rpc, Rpc::LogStored { .. } | Rpc::PledgeStored(_));

@@ -48,8 +48,8 @@ impl<'a> Request<'a> {
         if is_wrapped { format!(r#"{{"Command":{json}}}"#) } else { json }
     }
 
-    /// Returns the same command for an algorithm that knows only numeric keys, if it has such a form. It finds
-    /// the same value, and stores no name.
+    /// Returns the same command for an algorithm that knows only numeric keys, if it has such a form. It
+    /// finds the same value, and stores no name.
     pub(crate) fn by_number(self) -> Option<Request<'a>> {
         let Request::Named { name, op } = self else { return None };
         let key = key_number(name);

@@ -1,10 +1,10 @@
 //! Converts between the types that the algorithm works with, and the messages and records that travel and are
 //! stored. No other module knows these encodings.
 //!
-//! Logs, traces and replay files hold these forms, the binary ones by position, and a peer of the last release
-//! reads them. The terms of a lease travel in a message's `round` ([`Round::encode`]), and its length is stored
-//! under slot 0, which never has a value. The record is a short snapshot of that slot, and the acceptor keeps
-//! the length in the place of a vote for it.
+//! Logs, traces and replay files hold these forms, the binary ones by position, and a peer of the last
+//! release reads them. The terms of a lease travel in a message's `round` ([`Round::encode`]), and its length
+//! is stored under slot 0, which never has a value. The record is a short snapshot of that slot, and the
+//! acceptor keeps the length in the place of a vote for it.
 //!
 //! The introduction of a server (`address_book.rs`) is encoded as a reconfiguration to an empty set of
 //! members, under that server's call number 0, which no client uses. A server refuses such a change, and

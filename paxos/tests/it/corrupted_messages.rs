@@ -29,7 +29,8 @@ fn corrupt(json: &mut Json, rng: &mut Rng) {
     }
 }
 
-/// Delivers one of the oldest messages. Its receiver may first get a corrupted copy, or one in another's name.
+/// Delivers one of the oldest messages. Its receiver may first get a corrupted copy, or one in another's
+/// name.
 fn deliver(replicas: &mut Replicas<()>, rng: &mut Rng) {
     replicas.drop_if(|envelope| envelope.to.0 > SERVERS);
     if replicas.network.is_empty() {

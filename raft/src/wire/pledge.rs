@@ -2,8 +2,8 @@
 //!
 //! A pledge is a follower's promise not to vote while a leader's lease may last (`lease.rs`). The record and
 //! the message reuse other variants, with values that have no other meaning. The length is stored as an empty
-//! chunk in the middle of a snapshot. In a serialized log, that chunk comes first. The message is a `Stored` of
-//! term 0, which has no leader.
+//! chunk in the middle of a snapshot. In a serialized log, that chunk comes first. The message is a `Stored`
+//! of term 0, which has no leader.
 use alloc::{string::String, sync::Arc};
 use core::time::Duration;
 

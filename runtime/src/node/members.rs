@@ -23,8 +23,8 @@ use crate::{
 pub(super) const FIXED_SETTINGS: &str = "synod-fixed-bin";
 
 /// The settings in which the algorithms list their first members. These and [`LAYOUT`] are fixed whatever the
-/// algorithm declares, because data folders store them and peers compare them. The settings `spares` and `workers`
-/// also list nodes, but may grow.
+/// algorithm declares, because data folders store them and peers compare them. The settings `spares` and
+/// `workers` also list nodes, but may grow.
 const MEMBER_SETTINGS: [&str; 6] =
     ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
 
@@ -179,7 +179,8 @@ impl FirstMembers {
     }
 
     /// Refuses a peer that has other first members or other fixed settings. The peer sends the former in
-    /// `origin`, and the latter in `metadata`. A setting that it leaves out is not compared. `id` is this node.
+    /// `origin`, and the latter in `metadata`. A setting that it leaves out is not compared. `id` is this
+    /// node.
     pub(super) fn check_peer(
         &self,
         (id, peer): (NodeId, NodeId),

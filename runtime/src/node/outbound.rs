@@ -496,8 +496,8 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
     end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
 }
 
-/// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. An
-/// error ends the stream, because one of the two processes has refused the other.
+/// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails.
+/// An error ends the stream, because one of the two processes has refused the other.
 async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
     let mut client = ProgressClient::new(channel);
     let mut last_sent = None;

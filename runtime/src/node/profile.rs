@@ -2,7 +2,8 @@
 //! notice a lost or replaced folder. `Refusal` records that a peer has rejected this node's folder.
 //!
 //! The profile also tells whether a peer's release is recent enough. No handshake names a version, but 0.1.3
-//! is the first release whose profile has the key `records_at_boots`. Earlier ones lack it, or send no profile.
+//! is the first release whose profile has the key `records_at_boots`. Earlier ones lack it, or send no
+//! profile.
 //!
 //! A node's disks are numbered from 0, and each replacement of its data folder gets a higher number. The
 //! cluster must admit a replacement before it counts as that node.

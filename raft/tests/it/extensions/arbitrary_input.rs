@@ -41,7 +41,8 @@ enum Action {
     FireAll(&'static [Timer]),
     /// This many messages arrive. The second number takes the place of the offsets in those about snapshots.
     Deliver(usize, Option<u64>),
-    /// The receiver of the next message gets a copy of it, in which the number at this position has this value.
+    /// The receiver of the next message gets a copy of it, in which the number at this position has this
+    /// value.
     Corrupt {
         position: usize,
         value: u64,
