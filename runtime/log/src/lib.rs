@@ -5,7 +5,8 @@
 //!
 //! [`Forgetful`] is a folder for tests, which loses its unsynced writes when the process is killed.
 #![warn(missing_docs)]
-pub mod codec;
+/// How the content of a frame becomes bytes.
+pub use synod_protocol_codec as codec;
 pub mod frame;
 pub mod segment;
 
