@@ -31,7 +31,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     fs::create_dir_all(&folder)?;
     let file = |name| File::create(folder.join(name)).map(BufWriter::new);
     let mut trace = Writer::new(file("trace.jsonl")?, &header)?;
-    steps.iter().try_for_each(|step| trace.step(step, None))?;
+    steps.iter().try_for_each(|step| trace.step(step))?;
     trace.finish()?;
 
     let spans = build_spans(&header, &steps, toy::ToyNarrator::default())?;

@@ -45,7 +45,7 @@ pub fn build_spans<'s, N: Node>(
 ) -> Result<Spans, BuildSpansError> {
     let mut builder = SpanBuilder::new(header, narrator);
     for step in steps {
-        builder.step(step, step.fault_event(Nodes::new(&[])).as_deref())?;
+        builder.step(step)?;
     }
     Ok(builder.finish())
 }

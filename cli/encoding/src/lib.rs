@@ -4,7 +4,7 @@
 //! Invalid bytes are an error of the kind [`io::ErrorKind::InvalidData`], because replacing them could make
 //! two different values equal. The caller adds the name of the file.
 //!
-//! Only Synod's own crates use this one, and its interface may change.
+//! Internal to Synod: what the manual does not show may change in any release.
 #![doc(hidden)]
 
 use std::{
@@ -109,6 +109,13 @@ impl<R: BufRead> BufRead for Reader<R> {
                 self.decoder.decode_to_utf8_without_replacement(bytes, &mut self.buffer, bytes.is_empty());
             self.source.consume(read);
             (self.stop, self.start, self.end) = (stop, 0, written);
+
+            // A mark of the other byte order begins a second file, whose text would be decoded wrongly.
+            if self.decoder.encoding() != UTF_8
+                && let Some(at) = self.buffer[..written].windows(3).position(|it| it == "\u{fffe}".as_bytes())
+            {
+                (self.stop, self.end) = (DecoderResult::Malformed(2, 0), at);
+            }
         }
         Ok(&self.buffer[self.start..self.end])
     }
@@ -163,6 +170,7 @@ mod tests {
             (b"a\nb\xE9c\n".to_vec(), "UTF-8"),
             (b"\xEF\xBB\xBFa\nb\xC3".to_vec(), "UTF-8"),
             ([&wide[..], b"c"].concat(), "UTF-16LE"),
+            ([wide.clone(), utf16("c", u16::to_be_bytes)].concat(), "UTF-16LE"),
             ([&wide[..], b"\x00\xD8c\x00"].concat(), "UTF-16LE"),
         ] {
             let message = format!("invalid {encoding}; save the file as UTF-8");

@@ -4,7 +4,7 @@
 //! Internal to Synod: what the manual does not show may change in any release.
 //!
 //! A program cannot tell which shell of Windows has started it, so a printed command uses only the syntax
-//! that both have. Only Synod's own crates use this one, and its interface may change.
+//! that both have.
 #![doc(hidden)]
 
 use std::{

@@ -321,7 +321,6 @@ pub(crate) fn without_down_nodes(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> b
     event
 }
 
-
 #[cfg(test)]
 mod tests {
     use super::*;

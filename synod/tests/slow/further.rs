@@ -2,7 +2,7 @@
 //! further, and the one that a report recommends.
 use insta::assert_snapshot;
 use synod::{Entry, prelude::*};
-use synod_lab::explore::{Engine, Limits, Options};
+use synod_lab::explore::{Limits, Options};
 use synod_model_check::WalkPlan;
 
 use crate::assert_says;

@@ -1,6 +1,6 @@
 //! `synod check` on an algorithm that brings no scopes.
 use synod::Entry;
-use synod_lab::explore::{Engine, Limits, Options};
+use synod_lab::explore::Options;
 
 use crate::Register;
 

@@ -1,6 +1,6 @@
 //! A history on which the promise's checker gives up is no pass, in any engine.
 use synod::{Entry, prelude::*, properties::Judged};
-use synod_lab::explore::{Engine, Limits, Options};
+use synod_lab::explore::{Limits, Options};
 
 use crate::{Ask, Register, Server};
 

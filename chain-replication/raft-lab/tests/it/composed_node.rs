@@ -2,10 +2,7 @@
 //!
 //! With five nodes, n1 to n3 are masters that run Raft, and n4 and n5 form the chain. With two, n1 is the
 //! master.
-use std::{
-    panic::{AssertUnwindSafe, catch_unwind},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use proptest::{collection::vec, prelude::*, sample::select};
 use synod_chain_replication::{
@@ -152,9 +149,6 @@ fn any_input() -> impl Strategy<Value = Whatever> {
     ]
 }
 
-/// The only allowed panics, which detect masters that violate Raft's own invariants.
-const ALLOWED_PANICS: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
-
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
 
@@ -168,29 +162,21 @@ proptest! {
         inputs in vec(any_input(), 0..60),
     ) {
         let config = ChainRaft::config(nodes);
-        let mut checked = Ok(());
         let (mut last_term, mut last_epoch) = (Term(0), Epoch(0));
-        let unwound = catch_unwind(AssertUnwindSafe(|| {
-            checked = survives::<ChainRaftNode>(&config, NodeId(id), &inputs, |node, disk| {
-                let (raft, chain) = halves(disk);
-                let (term, epoch, matches_disk) = match (node.master(), node.chain()) {
-                    (Some(master), _) => (master.current_term(), last_epoch, *master.log() == raft.log),
-                    (None, Some(link)) => (last_term, link.epoch(), *link.persistent() == chain),
-                    (None, None) => return Err("it is neither".into()),
-                };
-                if term < last_term || epoch < last_epoch || !matches_disk {
-                    return Err(format!("{:?}: {node:?}, disk {disk:?}", (term, epoch)));
-                }
-                (last_term, last_epoch) = (term, epoch);
-                Ok(())
-            });
-        }));
-
+        let checked = survives::<ChainRaftNode>(&config, NodeId(id), &inputs, |node, disk| {
+            let (raft, chain) = halves(disk);
+            let (term, epoch, matches_disk) = match (node.master(), node.chain()) {
+                (Some(master), _) => (master.current_term(), last_epoch, *master.log() == raft.log),
+                (None, Some(link)) => (last_term, link.epoch(), *link.persistent() == chain),
+                (None, None) => return Err("it is neither".into()),
+            };
+            if term < last_term || epoch < last_epoch || !matches_disk {
+                return Err(format!("{:?}: {node:?}, disk {disk:?}", (term, epoch)));
+            }
+            (last_term, last_epoch) = (term, epoch);
+            Ok(())
+        });
         checked.map_err(TestCaseError::fail)?;
-        if let Err(panic) = unwound {
-            let text = panic.downcast_ref::<String>().cloned().unwrap_or_default();
-            prop_assert!(ALLOWED_PANICS.iter().any(|name| text.starts_with(name)), "{text}");
-        }
     }
 }
 

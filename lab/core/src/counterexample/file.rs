@@ -80,7 +80,7 @@ struct End {
 #[derive(Debug, Error)]
 pub enum ReplayFileError {
     /// Reading the file failed.
-    #[error("line {line} cannot be read: {source}; is it a text file?")]
+    #[error("line {line} cannot be read: {source}")]
     Read {
         /// The line that was being read.
         line: u64,

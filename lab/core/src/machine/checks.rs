@@ -33,7 +33,6 @@ const MAX_EXTRA_COMMANDS: usize = 1_000;
 /// A message quotes this many characters of a value.
 const MAX_QUOTED: usize = 200;
 
-
 /// Observes a cluster of the machine `M`.
 #[derive(Clone, Debug)]
 pub struct MachineChecks<M: StateMachine> {
