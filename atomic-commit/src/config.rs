@@ -26,7 +26,7 @@ pub struct Config {
 
 impl Config {
     /// The maximum timeout. Timeouts are added up, and must not overflow.
-    pub const LONGEST: Duration = Duration::from_secs(24 * 60 * 60);
+    pub(crate) const LONGEST: Duration = Duration::from_secs(24 * 60 * 60);
 
     /// Uses timeouts for a local network, where messages take a few milliseconds.
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Config {

@@ -162,7 +162,7 @@ impl Branches {
     }
 
     /// Returns whether this participant has voted on another transaction under the same number.
-    pub fn knows_rival(&self, txn: TxnId) -> bool {
+    pub(crate) fn knows_rival(&self, txn: TxnId) -> bool {
         self.prepared.range(txn.of_call()).any(|(other, _)| other.is_rival_of(txn))
             || self.closed.get(&txn.client).is_some_and(|(latest, _)| latest.is_rival_of(txn))
     }

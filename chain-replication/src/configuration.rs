@@ -52,7 +52,7 @@ impl Configuration {
     }
 
     /// Returns whether the server is the first of the chain.
-    pub fn is_head(&self, id: NodeId) -> bool {
+    pub(crate) fn is_head(&self, id: NodeId) -> bool {
         self.head() == Some(id)
     }
 
@@ -62,7 +62,7 @@ impl Configuration {
     }
 
     /// Returns whether the tail is transferring its state to this server.
-    pub fn is_joining(&self, id: NodeId) -> bool {
+    pub(crate) fn is_joining(&self, id: NodeId) -> bool {
         self.joining == Some(id)
     }
 

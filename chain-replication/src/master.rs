@@ -201,7 +201,7 @@ impl Configurations {
 
 impl Configurations {
     /// Returns the name for the next disk of a server; `None` after the last.
-    pub fn next_disk(&self, server: NodeId) -> Option<Time> {
+    pub(crate) fn next_disk(&self, server: NodeId) -> Option<Time> {
         let last = self.disks.get(&server).map_or(0, |disk| disk.0);
         last.checked_add(1).map(Time)
     }

@@ -213,7 +213,7 @@ impl Process {
     }
 
     /// Returns whether a process runs here that this life of the supervisor has started.
-    pub fn is_linked_to(&self, incarnation: u32) -> bool {
+    pub(crate) fn is_linked_to(&self, incarnation: u32) -> bool {
         self.phase != Phase::Dead && self.link == incarnation
     }
 

@@ -117,7 +117,7 @@ impl<K: Ord, S: DotStore> DotMap<K, S> {
     }
 
     /// Returns the dots that are stored under this key.
-    pub fn dots_at(&self, key: &K) -> Vec<Dot> {
+    pub(crate) fn dots_at(&self, key: &K) -> Vec<Dot> {
         self.get(key).map(S::dots).unwrap_or_default()
     }
 

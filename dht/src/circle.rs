@@ -48,7 +48,7 @@ pub struct Spans(Vec<Span>);
 
 impl Spans {
     /// Returns the points after `from`, up to and including `to`. Equal ends stand for the whole circle.
-    pub fn arc(from: Point, to: Point) -> Spans {
+    pub(crate) fn arc(from: Point, to: Point) -> Spans {
         let first = from.wrapping_add(1);
         if first <= to {
             return Spans(vec![Span { first, last: to }]);
@@ -74,7 +74,7 @@ impl Spans {
     }
 
     /// Returns the first span that is in both sets.
-    pub fn first_common(&self, other: &Spans) -> Option<Span> {
+    pub(crate) fn first_common(&self, other: &Spans) -> Option<Span> {
         self.iter().find_map(|mine| other.iter().find_map(|theirs| mine.common(theirs)))
     }
 

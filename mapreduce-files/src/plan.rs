@@ -78,7 +78,7 @@ pub(crate) enum Code {
 
 /// One input of a job, as it was when the job was planned.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct InputFile {
+pub(crate) struct InputFile {
     /// The path that messages and output show, even if the text is read from `copy`.
     pub path: PathBuf,
     /// The length of the text, after unpacking.

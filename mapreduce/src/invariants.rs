@@ -12,19 +12,19 @@ pub(crate) type Checked = Result<(), Violation>;
 /// The properties, by name. Replay files store these texts, so they must not change.
 pub mod name {
     /// A task has at most one committed attempt at a time.
-    pub const ONE_COMMIT: &str = "One Attempt Commits a Task";
+    pub(crate) const ONE_COMMIT: &str = "One Attempt Commits a Task";
     /// An attempt that was cancelled, or whose worker was declared dead, never commits.
     pub const FENCED: &str = "Only Who Is Waited for Commits";
     /// A reduce task is assigned only while all map tasks of its job are committed.
-    pub const MAPS_FIRST: &str = "Reduces Begin When Every Map Is Committed";
+    pub(crate) const MAPS_FIRST: &str = "Reduces Begin When Every Map Is Committed";
     /// Attempt numbers are never reused, even after the coordinator restarts.
-    pub const NEW_NUMBERS: &str = "No Two Attempts Have One Number";
+    pub(crate) const NEW_NUMBERS: &str = "No Two Attempts Have One Number";
     /// A worker has the map output that the coordinator attributes to its incarnation.
-    pub const REGIONS: &str = "Regions Lie Where They Are Looked For";
+    pub(crate) const REGIONS: &str = "Regions Lie Where They Are Looked For";
     /// No worker is assigned two attempts at once.
-    pub const ONE_TASK: &str = "A Worker Has One Task";
+    pub(crate) const ONE_TASK: &str = "A Worker Has One Task";
     /// A lease runs for each worker with an attempt in progress, so that its failure is noticed.
-    pub const LEASED: &str = "Who Is Waited for Has a Lease";
+    pub(crate) const LEASED: &str = "Who Is Waited for Has a Lease";
 }
 
 /// The names of the checked properties, as they appear in violations.

@@ -238,7 +238,7 @@ impl<J: Job> Ledger<J> {
     }
 
     /// Returns the number of the job that is accepted next.
-    pub fn next_job(&self) -> JobId {
+    pub(crate) fn next_job(&self) -> JobId {
         JobId(self.last_job.0.saturating_add(1))
     }
 
@@ -256,7 +256,7 @@ impl<J: Job> Ledger<J> {
     }
 
     /// Returns the job before which all jobs are finished.
-    pub fn first_open(&self) -> JobId {
+    pub(crate) fn first_open(&self) -> JobId {
         self.jobs.keys().next().copied().unwrap_or(self.next_job())
     }
 

@@ -30,10 +30,10 @@ use synod_protocol_harness::panics::install_hook as silence_node_panics;
 /// The property that is violated when a node panics.
 pub const ASSERTION: &str = Violation::ASSERTION;
 /// The property that is violated when equal inputs give different results (rule 7 of the contract).
-pub const DOES_NOT_REPEAT: &str = "Steps are deterministic";
+pub(crate) const DOES_NOT_REPEAT: &str = "Steps are deterministic";
 /// The property that is violated when a node reads a clock that the model lacks (rule 4 of the contract).
 /// Such a node cannot be checked.
-pub const READS_THE_CLOCK: &str = "No node reads a clock";
+pub(crate) const READS_THE_CLOCK: &str = "No node reads a clock";
 
 /// The property that is violated, in a search by stateright's own engines, when the checker of histories
 /// reaches no verdict. Those engines cannot report a property as unchecked.

@@ -105,7 +105,7 @@ mod watch;
 pub use watch::{Moment, Search, Seen, Watch};
 
 mod cluster;
-pub use cluster::{ASSERTION, Cluster, DOES_NOT_REPEAT, READS_THE_CLOCK};
+pub use cluster::{ASSERTION, Cluster};
 mod opening;
 mod step;
 mod clock;

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::{NodeId, Time, fault::ByzantineFault};
 
 /// The maximum number of places in a cluster with liars, because a set of liars is a 32-bit mask.
-pub const MAX_PLACES: u32 = 32;
+pub(crate) const MAX_PLACES: u32 = 32;
 
 /// The Byzantine faults of a run. By default, all nodes are correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

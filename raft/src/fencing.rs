@@ -27,7 +27,7 @@ impl<S: StateMachine> Server<S> {
     }
 
     /// Returns whether this server's own log names a disk that has taken its place.
-    pub fn is_replaced(&self) -> bool {
+    pub(crate) fn is_replaced(&self) -> bool {
         self.members.disk(self.id).supersedes(self.disk)
     }
 

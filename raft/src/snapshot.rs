@@ -78,7 +78,7 @@ impl Snapshot {
     }
 
     /// Returns whether the content is in [`Log::pieces`](crate::Log::pieces), and not in `state`.
-    pub fn is_in_pieces(&self) -> bool {
+    pub(crate) fn is_in_pieces(&self) -> bool {
         self.state.is_empty()
     }
 

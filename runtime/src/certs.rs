@@ -17,7 +17,7 @@ use crate::{Config, Error, config::host, tls};
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
 /// The name of the files of a client.
-pub const CLIENT: &str = "client";
+pub(crate) const CLIENT: &str = "client";
 
 /// Writes `NAME.pem` and `NAME.key` for each node and for a client, valid until `expires`, and returns their
 /// folder. An authority that is there already is kept, so that certificates can be renewed node by node.

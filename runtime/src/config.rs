@@ -206,7 +206,7 @@ impl Config {
     }
 
     /// Returns the name that a node's certificate must have.
-    pub fn certified_name(&self, id: NodeId) -> String {
+    pub(crate) fn certified_name(&self, id: NodeId) -> String {
         format!("{id}.{}.synod", self.name)
     }
 
@@ -361,7 +361,7 @@ pub fn host(address: &str) -> Option<&str> {
 }
 
 /// Says whether `HOST:PORT` names `localhost` or a loopback IP address. It resolves no names.
-pub fn is_loopback(address: &str) -> bool {
+pub(crate) fn is_loopback(address: &str) -> bool {
     host(address)
         .is_some_and(|host| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback()))
 }

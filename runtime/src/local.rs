@@ -144,7 +144,7 @@ impl Local {
 
     /// Sends SIGCONT. A node that is down needs [`Local::restart`] instead.
     #[cfg(unix)]
-    pub fn resume(&self, id: NodeId) {
+    pub(crate) fn resume(&self, id: NodeId) {
         self.signal(id, Signal::SIGCONT);
     }
 

@@ -257,7 +257,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     /// Returns the hash of the run so far. By bisection, it finds where two runs first differ.
-    pub fn trace_hash(&self) -> u64 {
+    pub(crate) fn trace_hash(&self) -> u64 {
         self.state.stream.hash_so_far()
     }
 
@@ -268,7 +268,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     /// Compares the traffic so far with the answered requests. Returns `None` without `network.slow_links`.
-    pub fn link_usage(&self) -> Option<LinkUsage> {
+    pub(crate) fn link_usage(&self) -> Option<LinkUsage> {
         self.state.slow_links.as_ref()?.usage(self.state.cluster.answered_bytes())
     }
 

@@ -17,7 +17,7 @@ impl Batch {
     /// A tree refuses a whole batch that has a longer key, with [`Error::Invalid`].
     pub const MAX_KEY_BYTES: usize = 64 << 10;
     /// The limit for all keys and values of a batch, with a few bytes for each of their lengths.
-    pub const MAX_BYTES: usize = 256 << 20;
+    pub(crate) const MAX_BYTES: usize = 256 << 20;
 
     /// Makes a batch without changes, which allocates nothing.
     pub fn new() -> Batch {

@@ -57,7 +57,7 @@ pub mod key {
     /// The start of a summary span, in the run's own time.
     pub const TIME: &str = "synod.time";
     /// The victory in a change of leader, in the run's own time.
-    pub const UNTIL: &str = "synod.until";
+    pub(crate) const UNTIL: &str = "synod.until";
     /// How the previous leader was lost, on a leader change.
     pub const WHY: &str = "synod.why";
     /// The term of an election: `term 4`.
@@ -65,41 +65,41 @@ pub mod key {
     /// The number of attempts that one summary span covers.
     pub const TRIES: &str = "synod.tries";
     /// A task's title: `map 3`.
-    pub const TASK: &str = "synod.task";
+    pub(crate) const TASK: &str = "synod.task";
     /// The reason why a trace has gaps.
-    pub const LEFT_OUT: &str = "synod.left_out";
+    pub(crate) const LEFT_OUT: &str = "synod.left_out";
     /// The number of records that a step wrote.
-    pub const RECORDS: &str = "synod.records";
+    pub(crate) const RECORDS: &str = "synod.records";
     /// The outcome of a trace, on its root.
     pub const OUTCOME: &str = "synod.outcome";
     /// The kind of a response: `done` or `elsewhere`.
-    pub const ANSWER: &str = "synod.answer";
+    pub(crate) const ANSWER: &str = "synod.answer";
     /// The client that made a call.
-    pub const CLIENT: &str = "synod.client";
+    pub(crate) const CLIENT: &str = "synod.client";
     /// The description of a fault.
-    pub const FAULT: &str = "synod.fault";
+    pub(crate) const FAULT: &str = "synod.fault";
     /// The kind of a fault that begins or ends, by its name in `--faults`.
-    pub const FAULT_KIND: &str = "synod.fault_kind";
+    pub(crate) const FAULT_KIND: &str = "synod.fault_kind";
     /// Whether that fault begins.
-    pub const FAULT_ACTIVE: &str = "synod.fault_active";
+    pub(crate) const FAULT_ACTIVE: &str = "synod.fault_active";
     /// The property that a run violates, on the root of the trace that shows it.
-    pub const VIOLATION: &str = "synod.violation";
+    pub(crate) const VIOLATION: &str = "synod.violation";
     /// The id of a live export.
     pub const RUN: &str = "synod.run";
     /// The seed that repeats a simulated run, on each of its resources.
-    pub const SEED: &str = "synod.seed";
+    pub(crate) const SEED: &str = "synod.seed";
     /// A name such as `raft`, on each resource.
     pub const ALGORITHM: &str = "synod.algorithm";
 
     // Keys that OpenTelemetry defines.
     /// Why a packet was dropped, or `timeout`.
-    pub const ERROR_TYPE: &str = "error.type";
+    pub(crate) const ERROR_TYPE: &str = "error.type";
     /// The name under which a viewer lists a node's spans, such as `raft-n1`.
-    pub const SERVICE: &str = "service.name";
+    pub(crate) const SERVICE: &str = "service.name";
     /// The group of all services of one run. For real nodes it is the cluster's name.
-    pub const NAMESPACE: &str = "service.namespace";
+    pub(crate) const NAMESPACE: &str = "service.namespace";
     /// The version of this crate.
-    pub const SERVICE_VERSION: &str = "service.version";
+    pub(crate) const SERVICE_VERSION: &str = "service.version";
     /// The machine of a real node, or `simulator`.
     pub const HOST: &str = "host.name";
 
@@ -148,7 +148,7 @@ impl Attribute {
 
     /// Works like [`fields_of`](Attribute::fields_of), but puts the value's variant, or the value itself,
     /// under `synod.` and `name`.
-    pub fn fields_under(name: &str, value: &impl Serialize) -> Vec<Attribute> {
+    pub(crate) fn fields_under(name: &str, value: &impl Serialize) -> Vec<Attribute> {
         fields::collect(&format!("synod.{name}"), value)
     }
 }

@@ -262,7 +262,7 @@ impl Spans {
     }
 
     /// Returns the namespace under which a backend groups the run's services.
-    pub fn namespace(&self) -> String {
+    pub(crate) fn namespace(&self) -> String {
         format!("{}-seed-{}", self.algorithm, self.seed)
     }
 }

@@ -39,7 +39,8 @@ mod spec_dir;
 pub use spec_dir::SpecDir;
 
 mod model;
-pub use model::{Expected, Model, When};
+pub(crate) use model::Expected;
+pub use model::{Model, When};
 
 mod outcome;
 pub use outcome::{Outcome, TraceState, Verdict, Violation};

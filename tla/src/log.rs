@@ -217,12 +217,6 @@ impl LogOptions {
     pub fn nodes(self, nodes: impl IntoIterator<Item = impl Into<String>>) -> Self {
         LogOptions { nodes: nodes.into_iter().map(Into::into).collect(), ..self }
     }
-
-    /// Trusts that no two clocks differ by more than this.
-    #[must_use]
-    pub fn clock_skew(self, skew: Duration) -> Self {
-        LogOptions { clock_skew: Some(skew), ..self }
-    }
 }
 
 /// The verdict on a log.

@@ -21,7 +21,7 @@ use crate::{Engine, Outcome, TlaError, Verdict};
 /// The whole file.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Expected {
+pub(crate) struct Expected {
     /// One entry for each `[[model]]` table.
     #[serde(rename = "model")]
     pub models: Vec<Model>,
@@ -70,7 +70,7 @@ fn both() -> Vec<Engine> {
 impl Expected {
     /// # Errors
     /// The text is not TOML of this format, or a model has no expected result.
-    pub fn parse(path: &Path, text: &str) -> Result<Expected, TlaError> {
+    pub(crate) fn parse(path: &Path, text: &str) -> Result<Expected, TlaError> {
         let bad = |why: String| TlaError::BadExpectations { path: path.to_owned(), why };
         let expected: Expected = toml::from_str(text).map_err(|error| bad(error.to_string()))?;
         for model in &expected.models {

@@ -183,12 +183,6 @@ impl Module {
         })
     }
 
-    /// Returns the partial results after [`check`](Self::check) ended with this error. Only
-    /// [`check_or_explain`](Self::check_or_explain) also has the path to it.
-    pub fn known_after(&self, error: &TlaError) -> Partial {
-        self.partial_results(self.deadlock_setting().unwrap_or(true), error)
-    }
-
     /// An error has no room for what the translation found, so the module is translated again.
     pub(crate) fn partial_results(&self, checks_deadlock: bool, error: &TlaError) -> Partial {
         let cfg = self.cfg_text().unwrap_or_default();

@@ -202,11 +202,6 @@ impl SpecDir {
             })
     }
 
-    /// Returns the partial results after [`check`](Self::check) ended with this error.
-    pub fn known_after(&self, model: &Model, error: &TlaError) -> crate::Partial {
-        self.module(model).partial_results(self.checks_deadlock(model), error)
-    }
-
     /// Returns whether the check of this model looks for deadlocks.
     pub fn checks_deadlock(&self, model: &Model) -> bool {
         self.module(model).cfg_text().is_ok_and(|text| cfg::checks_deadlock(&text) == Some(true))

@@ -97,13 +97,8 @@ impl IntervalTreeClock {
     }
 
     /// Returns whether it owns no part of the interval.
-    pub fn is_anonymous(&self) -> bool {
+    pub(crate) fn is_anonymous(&self) -> bool {
         self.id == Id::None
-    }
-
-    /// Returns whether both have seen the same events.
-    pub fn has_seen_the_same(&self, other: &IntervalTreeClock) -> bool {
-        self.events == other.events
     }
 
     /// Compares the events that they have seen. Returns `None` if they are concurrent. (There is no

@@ -12,7 +12,7 @@ pub const AGREEMENT: &str = "Agreement";
 /// A value that is delivered in the name of a correct sender is the one that it broadcast.
 pub const INTEGRITY: &str = "Integrity";
 /// A correct node never contradicts a vote that has reached another node.
-pub const ONE_VOTE: &str = "No Correct Node Votes Twice";
+pub(crate) const ONE_VOTE: &str = "No Correct Node Votes Twice";
 
 /// The properties that [`Watch`] checks after each step.
 pub const PROPERTIES: &[&str] = &[AGREEMENT, INTEGRITY, ONE_VOTE];

@@ -69,12 +69,12 @@ impl Config {
     }
 
     /// Returns the node after the last replica, which acts as the PBFT client.
-    pub fn gateway(&self) -> NodeId {
+    pub(crate) fn gateway(&self) -> NodeId {
         NodeId(self.replicas + 1)
     }
 
     /// Returns whether the node may vote, which the gateway may not.
-    pub fn is_replica(&self, node: NodeId) -> bool {
+    pub(crate) fn is_replica(&self, node: NodeId) -> bool {
         (1..=self.replicas).contains(&node.0)
     }
 

@@ -17,7 +17,7 @@ pub use session::Session;
 use synod_lab_core::Subject;
 
 /// A session takes at most this many actions, because undo executes them all again.
-pub const MAX_ACTIONS: usize = 20_000;
+pub(crate) const MAX_ACTIONS: usize = 20_000;
 
 /// The response to a request of the page, as in HTTP.
 #[derive(Debug)]

@@ -33,7 +33,7 @@ Examples:
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
-pub struct CompareArgs {
+pub(crate) struct CompareArgs {
     /// Write comparison.md and its plots to this directory
     #[arg(long, value_name = "DIR")]
     pub page: Option<PathBuf>,

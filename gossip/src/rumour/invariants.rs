@@ -7,11 +7,11 @@ use synod_protocol::{Effect, Input, NodeId, Nodes, Observer, Place, Step, StepKi
 use super::{Database, Rumour, RumourEvent, Update};
 
 /// No older item replaces a death certificate.
-pub const DELETED_STAYS_DELETED: &str = "Deleted Stays Deleted";
+pub(crate) const DELETED_STAYS_DELETED: &str = "Deleted Stays Deleted";
 /// A site holds each update that it had or was sent, or a newer one.
 pub const NO_UPDATE_IS_LOST: &str = "No Update Is Lost";
 /// No two writes have the same version.
-pub const VERSIONS_ARE_UNIQUE: &str = "Versions Are Unique";
+pub(crate) const VERSIONS_ARE_UNIQUE: &str = "Versions Are Unique";
 /// The names of the safety properties that this module checks.
 pub const ALL: &[&str] = &[DELETED_STAYS_DELETED, NO_UPDATE_IS_LOST, VERSIONS_ARE_UNIQUE];
 

@@ -74,7 +74,7 @@ impl Contestant {
 }
 
 /// Erases the type of an algorithm for the comparison.
-pub const fn contestant<A: Replicates>() -> Contestant {
+pub(crate) const fn contestant<A: Replicates>() -> Contestant {
     Contestant { name: A::NAME, victims: A::VICTIMS, measure: measure::<A> }
 }
 

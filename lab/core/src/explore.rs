@@ -302,7 +302,7 @@ fn find_goal<A: Simulated, M: Watch<A::Node>>(
 }
 
 /// Turns a name into one word, for a command line or a file name: `a-node-crashed`.
-pub fn as_a_word(name: &str) -> String {
+pub(crate) fn as_a_word(name: &str) -> String {
     let name = name.to_lowercase();
     let words = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
     words.collect::<Vec<_>>().join("-")

@@ -309,8 +309,7 @@ impl Counterexample {
     }
 
     /// Returns the verdicts for the property indicators of the timeline or of the debugger.
-    #[doc(hidden)]
-    pub fn lights(&self, subject: &Subject) -> Verdicts {
+    pub(crate) fn lights(&self, subject: &Subject) -> Verdicts {
         let end_of_run = Until::default();
         (subject.replay)(self, end_of_run).map(|replayed| replayed.verdicts).unwrap_or_default()
     }

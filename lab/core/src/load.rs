@@ -67,7 +67,7 @@ impl<N: Node> Load<N> {
     /// Lets requests reuse earlier responses, such as a fencing token; see
     /// [`Simulated::reuse_response`](crate::Simulated::reuse_response).
     #[must_use]
-    pub fn repeating(self, reuse_response: Option<ReuseResponse<N>>) -> Self {
+    pub(crate) fn repeating(self, reuse_response: Option<ReuseResponse<N>>) -> Self {
         Load { reuse_response, ..self }
     }
 

@@ -27,11 +27,11 @@ pub use timeline::{Timeline, over_time};
 
 /// The maximum number of seeds for one value. The latencies of all their calls are kept until the row is
 /// done.
-pub const MAX_SEEDS: u64 = 10_000;
+pub(crate) const MAX_SEEDS: u64 = 10_000;
 
 /// The columns of every algorithm. `bytes` is measured only if it is asked for, because it encodes every
 /// message.
-pub const COLUMNS: [&str; 6] = ["calls", "calls_per_s", "p50_ms", "p99_ms", "messages", "bytes"];
+pub(crate) const COLUMNS: [&str; 6] = ["calls", "calls_per_s", "p50_ms", "p99_ms", "messages", "bytes"];
 
 /// The description of a measurement.
 #[derive(Clone, Debug)]

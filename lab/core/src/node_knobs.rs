@@ -14,7 +14,7 @@ use crate::{
 pub const PREFIX: &str = "node.";
 
 /// Returns whether a setting belongs to the nodes and not to the simulator.
-pub fn is_node_setting((name, _): &Override) -> bool {
+pub(crate) fn is_node_setting((name, _): &Override) -> bool {
     name.starts_with(PREFIX)
 }
 

@@ -10,13 +10,12 @@ use thiserror::Error;
 
 pub use crate::configure::configure;
 use crate::{
-    draw::check_size,
     monitor::LinearizabilityMonitor,
     promise::{CHECKER_STEPS, History, Judged, anomalies},
     round_trip::ShortTimers,
     series::SeriesRecorder,
     simulated::{Simulated, safety_checks, simulation},
-    subject::{Subject, latency_ns, node_config_from_json},
+    subject::{latency_ns, node_config_from_json},
     summary::{FaultPeriods, LongestOutage, RunSummary, SummaryCollector, WithFirstEvents},
     verdict::{Properties, RunEnd, liveness},
 };
@@ -114,7 +113,7 @@ pub enum RunError {
 
 /// Sets the time between a client's calls so that, if nothing goes wrong, the calls take four fifths of the
 /// run.
-pub fn spread_calls(config: &mut Config) {
+pub(crate) fn spread_calls(config: &mut Config) {
     let per_call =
         config.fault_phase().mul_f64(0.8 * f64::from(config.clients) / config.operations.max(1) as f64);
     // The call itself is allowed 20 ms. A client's pause (`think`) ranges up to twice its mean.
@@ -124,15 +123,6 @@ pub fn spread_calls(config: &mut Config) {
     let LivenessGoal { operations, within, .. } = config.liveness;
     let longest = within.mul_f64(f64::from(config.clients) / (2 * operations.max(1)) as f64);
     config.client.think = Duration::ZERO..think.min(longest).min(Duration::from_secs(10));
-}
-
-/// Refuses a cluster that is too small for the algorithm, or larger than any run may be. Settings and
-/// scenarios can ask for both.
-///
-/// # Errors
-/// Fails if the number of nodes or clients, or a time, is out of range.
-pub fn has_enough_nodes(subject: &Subject, config: &Config) -> Result<(), String> {
-    check_size(subject, config)
 }
 
 /// A [`run`] reports its progress each time that the simulator has handled this many events.

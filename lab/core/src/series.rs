@@ -13,7 +13,7 @@ mod chart;
 
 /// The clients' counts: new calls, all tries of calls, and answers that came in time and [took
 /// effect](crate::Simulated::takes_effect).
-pub const COUNTS: [&str; 3] = ["offered", "attempts", "answers"];
+pub(crate) const COUNTS: [&str; 3] = ["offered", "attempts", "answers"];
 const OFFERED: &str = COUNTS[0];
 const ATTEMPTS: &str = COUNTS[1];
 const ANSWERS: &str = COUNTS[2];
@@ -66,13 +66,13 @@ impl Series {
     }
 
     /// Returns the length of a row in seconds. It is 1 unless the run is longer than an hour.
-    pub fn seconds_per_row(&self) -> u64 {
+    pub(crate) fn seconds_per_row(&self) -> u64 {
         self.width / NANOS_PER_SECOND
     }
 
     /// Returns a count per second for each row, averaged over the runs that lasted so long. A name that was
     /// never counted has zeros.
-    pub fn per_second(&self, name: &str) -> Vec<f64> {
+    pub(crate) fn per_second(&self, name: &str) -> Vec<f64> {
         let column = self.columns.iter().find(|(known, _)| *known == name);
         self.means(column.map_or(&[], |(_, sums)| sums), self.seconds_per_row())
     }

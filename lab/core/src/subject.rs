@@ -155,7 +155,7 @@ impl Subject {
     }
 
     /// Replays a counterexample into a trace, and returns its last state.
-    pub fn write_trace(&self, run: &Counterexample, trace: &mut dyn Write) -> Scene {
+    pub(crate) fn write_trace(&self, run: &Counterexample, trace: &mut dyn Write) -> Scene {
         let no_further_steps = AutoSteps::default();
         let (last_state, _actions) = (self.play)(run, &no_further_steps, trace);
         last_state

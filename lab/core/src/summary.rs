@@ -91,16 +91,6 @@ impl<N: Node> Summary<N> for DefaultSummary<N> {
     }
 }
 
-/// A summary without the algorithm's events. It lists only faults, crashes and restarts.
-#[derive(Clone, Copy, Debug)]
-pub struct FaultsOnly;
-
-impl<N: Node> Summary<N> for FaultsOnly {
-    fn tell(&mut self, _: Time, _: NodeId, _: &N::Event) -> Option<Line> {
-        None
-    }
-}
-
 /// A line of the summary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {

@@ -24,7 +24,7 @@ use crate::{
 
 pub use crate::confirmed_reads::CONFIRMED_READS;
 pub(crate) mod liveness;
-pub use liveness::describe_liveness;
+pub(crate) use liveness::describe_liveness;
 
 mod properties;
 pub use properties::Exemption;
@@ -38,7 +38,7 @@ pub const LIVENESS: &str = Violation::LIVENESS;
 pub const TERMINATION: &str = Violation::TERMINATION;
 
 /// The property that an algorithm violates if one seed makes different runs.
-pub const DETERMINISM: &str = "Determinism";
+pub(crate) const DETERMINISM: &str = "Determinism";
 
 /// The coverage goal under which a sweep counts overloaded seeds: those whose cluster answered its calls
 /// after the heal only once the load had stopped.

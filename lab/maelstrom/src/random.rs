@@ -26,7 +26,7 @@ impl Random {
     }
 
     /// Draws a number from 0 to 1, without 1.
-    pub fn fraction(&mut self) -> f64 {
+    pub(crate) fn fraction(&mut self) -> f64 {
         (self.bits() >> 11) as f64 / (1_u64 << 53) as f64
     }
 
@@ -36,7 +36,7 @@ impl Random {
     }
 
     /// Returns the numbers below `count` in a random order.
-    pub fn shuffled(&mut self, count: usize) -> Vec<usize> {
+    pub(crate) fn shuffled(&mut self, count: usize) -> Vec<usize> {
         let mut all: Vec<usize> = (0..count).collect();
         for index in 1..count {
             all.swap(index, self.below(index + 1));

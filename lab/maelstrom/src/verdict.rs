@@ -59,7 +59,7 @@ fn add(findings: &mut Vec<Finding>, kind: &str, calls: &[usize], text: &dyn Fn()
 
 impl Findings {
     /// Adds a violation. Only the first one of a kind is described.
-    pub fn violate(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
+    pub(crate) fn violate(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
         add(&mut self.violations, kind, calls, text);
     }
 
@@ -70,7 +70,7 @@ impl Findings {
 
     /// Adds the violation that a reply lacks a field or has one of the wrong type. `expected` is like "an
     /// integer `value`".
-    pub fn malformed(&mut self, call: usize, expected: &str) {
+    pub(crate) fn malformed(&mut self, call: usize, expected: &str) {
         self.violate(finding_kind::MALFORMED_REPLY, &[call], &|| format!("the reply needs {expected}"));
     }
 
@@ -134,7 +134,7 @@ impl Test {
     }
 
     /// Checks the form of the replies, and then what the workload promises.
-    pub fn check_calls(&self, calls: &[Call], findings: &mut Findings) {
+    pub(crate) fn check_calls(&self, calls: &[Call], findings: &mut Findings) {
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.reply.is_some()) {
             let body = call.body();
             let kind = call.kind();

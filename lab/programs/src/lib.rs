@@ -20,5 +20,4 @@ pub use program::{Launch, MAX_BYTES, MAX_LINES, Output, Program, Stopped};
 
 /// Begins the reason why a program stopped, if it exited by itself. The grader of the open labs looks for it
 /// in the judge's feedback.
-#[doc(hidden)]
-pub const EXITED_WITH_CODE: &str = "exited with code";
+pub(crate) const EXITED_WITH_CODE: &str = "exited with code";

@@ -16,7 +16,7 @@ mod set;
 mod stack;
 mod versioned;
 
-pub use accounts::Accounts;
+pub(crate) use accounts::Accounts;
 pub(crate) use any::{AnyObject, AnyState};
 pub use bank::Bank;
 pub use chain::Chain;
@@ -26,7 +26,8 @@ pub use lock::{FencedLock, Lock, ReentrantLock};
 pub use log::AppendLog;
 pub use priority_queue::PriorityQueue;
 pub use queue::Queue;
-pub use set::{Set, WholeSet};
+pub use set::Set;
+pub(crate) use set::WholeSet;
 pub use stack::Stack;
 
 use crate::{Op, Output, Value};

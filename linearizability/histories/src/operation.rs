@@ -224,8 +224,7 @@ impl Operation {
     }
 
     /// Formats the operation with the given texts for its client, request, response and times.
-    #[doc(hidden)]
-    pub fn sentence(
+    pub(crate) fn sentence(
         &self,
         client: &str,
         asked: &str,

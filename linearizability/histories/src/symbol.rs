@@ -16,7 +16,7 @@ impl Symbol {
     /// No value: an absent key, an empty queue.
     pub const NONE: Symbol = Symbol(u32::MAX);
     /// A value that occurs nowhere.
-    pub const UNSEEN: Symbol = Symbol(u32::MAX - 1);
+    pub(crate) const UNSEEN: Symbol = Symbol(u32::MAX - 1);
     const TABLE: u32 = 1 << 31;
 
     /// Returns whether this is a small number that stands for itself. Such symbols compare as their values
@@ -36,7 +36,7 @@ pub struct Interner {
 }
 
 impl Interner {
-    pub fn symbol(&mut self, value: &Value) -> Symbol {
+    pub(crate) fn symbol(&mut self, value: &Value) -> Symbol {
         if let Some(known) = self.known(value) {
             return known;
         }
@@ -77,7 +77,7 @@ impl Interner {
     }
 
     /// Returns all texts that have a symbol.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
         self.table.iter().filter_map(|value| match value {
             Value::Text(text) => Some(&**text),
             Value::Number(_) => None,

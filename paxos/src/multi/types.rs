@@ -30,12 +30,12 @@ impl Slot {
     }
 
     /// Returns the position that many places earlier. It saturates at [`Slot::ZERO`].
-    pub fn minus(self, slots: usize) -> Slot {
+    pub(crate) fn minus(self, slots: usize) -> Slot {
         Slot(self.0.saturating_sub(slots as u64))
     }
 
     /// Returns the slots after this one, up to `last`.
-    pub fn then_to(self, last: Slot) -> impl Iterator<Item = Slot> + use<> {
+    pub(crate) fn then_to(self, last: Slot) -> impl Iterator<Item = Slot> + use<> {
         (self.0.saturating_add(1)..=last.0).map(Slot)
     }
 

@@ -10,10 +10,6 @@
 mod machine;
 pub use machine::{Boot, Context, Encode, Headers, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
 
-/// Synod does not use this alias. It stays because programs may import it.
-#[doc(hidden)]
-pub type Method = (&'static str, fn(&str) -> &'static str);
-
 mod replica;
 #[doc(hidden)]
 pub use replica::{DecodedRequest, ReplicaMachine};

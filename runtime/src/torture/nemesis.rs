@@ -80,9 +80,6 @@ impl Fault {
     pub const ALL: [Fault; 6] =
         [Fault::Crash, Fault::Pause, Fault::Partition, Fault::OneWay, Fault::Delay, Fault::Loss];
 
-    /// The first three of [`Fault::ALL_MISTAKES`], after which the node gets its folder back.
-    pub const MISTAKES: [Fault; 3] = [Fault::LostFolder, Fault::OldCopy, Fault::ReplacedDisk];
-
     /// The mistakes of an operator. Each is injected alone.
     pub const ALL_MISTAKES: &[Fault] = &[
         Fault::LostFolder,

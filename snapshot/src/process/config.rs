@@ -71,7 +71,7 @@ impl<S> Config<S> {
     }
 
     /// Returns the first member, which assembles the snapshots, or `None` if there are no members.
-    pub fn collector(&self) -> Option<NodeId> {
+    pub(crate) fn collector(&self) -> Option<NodeId> {
         self.members.first().copied()
     }
 

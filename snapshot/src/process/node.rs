@@ -92,7 +92,7 @@ impl<A: Application> Snapshot<A> {
     }
 
     /// Returns whether this is the first member, to which all parts are sent.
-    pub fn is_collector(&self) -> bool {
+    pub(crate) fn is_collector(&self) -> bool {
         self.config.collector() == Some(self.id)
     }
 }

@@ -105,7 +105,7 @@ impl Config {
     }
 
     /// Returns all members but the source.
-    pub fn operators(&self) -> &[NodeId] {
+    pub(crate) fn operators(&self) -> &[NodeId] {
         self.members.get(1..).unwrap_or_default()
     }
 

@@ -136,7 +136,7 @@ impl Stream {
     }
 
     /// Returns whether the node runs this attempt, and has no item queued or in flight to another node.
-    pub fn is_drained(&self, attempt: Attempt) -> bool {
+    pub(crate) fn is_drained(&self, attempt: Attempt) -> bool {
         self.is_running
             && self.disk.attempt == attempt
             && self.link.unacknowledged() == 0

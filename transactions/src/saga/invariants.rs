@@ -7,15 +7,15 @@ use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Violation};
 use super::{Progress, SagaEvent, SagaId, Server, Step, StepId, Token};
 
 /// When a saga ends, all of its steps are in effect or none is, and none runs afterwards.
-pub const ALL_OR_COMPENSATED: &str = "All Or Compensated";
+pub(crate) const ALL_OR_COMPENSATED: &str = "All Or Compensated";
 /// Steps run in the order of the plan, and are compensated in the reverse order.
-pub const REVERSE_ORDER: &str = "Reverse Order";
+pub(crate) const REVERSE_ORDER: &str = "Reverse Order";
 /// A step takes effect once, and only its own compensation removes the effect.
-pub const EACH_EFFECT_ONCE: &str = "Each Effect Once";
+pub(crate) const EACH_EFFECT_ONCE: &str = "Each Effect Once";
 /// Neither the pivot nor a later step is compensated.
-pub const PIVOT_IS_FINAL: &str = "Pivot Is Final";
+pub(crate) const PIVOT_IS_FINAL: &str = "Pivot Is Final";
 /// No step runs against the mark of a saga that may still be compensated.
-pub const MARKS_ISOLATE: &str = "Marks Isolate";
+pub(crate) const MARKS_ISOLATE: &str = "Marks Isolate";
 
 /// The names under which [`Watch`] reports violations.
 pub const PROPERTIES: &[&str] =

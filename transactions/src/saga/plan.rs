@@ -79,7 +79,7 @@ pub struct Plan {
 
 impl Plan {
     /// The length of the longest plan that [`Plan::validate`] accepts.
-    pub const MAX_STEPS: usize = 32;
+    pub(crate) const MAX_STEPS: usize = 32;
 
     /// Makes a plan whose pivot is its last step.
     pub fn new(steps: impl IntoIterator<Item = Step>) -> Plan {
@@ -106,7 +106,7 @@ impl Plan {
     }
 
     /// Returns the pivot that counts. A mark can refuse any step, so with marks the last step decides.
-    pub fn pivot_under(&self, marks: Marks) -> u8 {
+    pub(crate) fn pivot_under(&self, marks: Marks) -> u8 {
         if marks == Marks::None { self.pivot } else { self.last() }
     }
 

@@ -80,7 +80,7 @@ impl Config {
     }
 
     /// Returns the key modulo the number of groups. It does not check the key against `keys`.
-    pub fn group_of_key(&self, key: Key) -> GroupId {
+    pub(crate) fn group_of_key(&self, key: Key) -> GroupId {
         (key % u64::from(self.groups().end)) as GroupId
     }
 

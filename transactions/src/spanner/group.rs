@@ -87,7 +87,7 @@ impl Durable for Group {
 
 impl Group {
     /// Returns the list of a key as it was at this timestamp.
-    pub fn list_at(&self, key: Key, at: Timestamp) -> List {
+    pub(crate) fn list_at(&self, key: Key, at: Timestamp) -> List {
         let versions = self.versions_up_to(key, at);
         List { written: self.written(key, at), values: versions.iter().map(|(_, value)| *value).collect() }
     }

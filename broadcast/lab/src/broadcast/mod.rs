@@ -31,8 +31,8 @@ mod spans;
 mod scopes;
 mod conform;
 
-pub use spans::BroadcastNarrator;
-pub use summary::BroadcastSummary;
+pub(crate) use spans::BroadcastNarrator;
+pub(crate) use summary::BroadcastSummary;
 
 /// Broadcast, for use in tests and in the algorithm registry.
 #[derive(Debug)]

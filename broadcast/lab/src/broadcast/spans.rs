@@ -11,7 +11,7 @@ use super::BroadcastNode;
 
 /// Remembers which call sent which message.
 #[derive(Debug, Default)]
-pub struct BroadcastNarrator {
+pub(crate) struct BroadcastNarrator {
     calls: BTreeMap<Dot, TraceKey>,
 }
 

@@ -11,7 +11,7 @@ use crate::{
 
 /// Reports messages that arrived out of order, and counts the rest.
 #[derive(Debug, Default)]
-pub struct BroadcastSummary {
+pub(crate) struct BroadcastSummary {
     /// The invariant monitor, which knows the causal past of each message.
     watch: Watch<u64>,
     sent: u64,

@@ -47,8 +47,8 @@ mod spans;
 
 pub use master::Master;
 pub use node::{ChainRaftNode, Config, Disk, Event, Link, MASTER, Message, Record, Timer, View};
-pub use spans::ChainRaftNarrator;
-pub use summary::ChainRaftSummary;
+pub(crate) use spans::ChainRaftNarrator;
+pub(crate) use summary::ChainRaftSummary;
 pub use watch::Watch;
 
 /// Chain replication with replicated masters, for use in tests and in the algorithm registry.

@@ -11,7 +11,7 @@ use crate::chain::{ChainNarrator, ChainNode, Failovers, InChain};
 /// Delegates the chain's messages and events to the chain's narrator. Those of the masters stay in the trace
 /// of the timer that caused them.
 #[derive(Debug, Default)]
-pub struct ChainRaftNarrator {
+pub(crate) struct ChainRaftNarrator {
     chain: ChainNarrator,
     failovers: Failovers,
 }

@@ -11,7 +11,7 @@ use crate::{
 
 /// Delegates the chain's events to the chain's summary, and adds the elections of the masters.
 #[derive(Debug, Default)]
-pub struct ChainRaftSummary {
+pub(crate) struct ChainRaftSummary {
     chain: ChainSummary,
     leaders: Leaders,
 }

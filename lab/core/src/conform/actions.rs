@@ -131,7 +131,7 @@ impl<A: Conforms> Actions<A> {
 
     /// Leaves out the steps of these Byzantine nodes.
     #[must_use]
-    pub fn with_liars(mut self, liars: &Liars) -> Self {
+    pub(crate) fn with_liars(mut self, liars: &Liars) -> Self {
         self.audit.liars = liars.clone();
         self
     }

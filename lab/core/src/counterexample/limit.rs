@@ -9,7 +9,7 @@ use std::{
 use synod_simulator::shrinking::{Monitoring, Progress};
 
 /// The default time limit for shrinking one counterexample.
-pub const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
+pub(crate) const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
 
 /// The time between two reports of progress.
 const REPORTS_EVERY: Duration = Duration::from_secs(3);

@@ -83,7 +83,7 @@ fn describe_unanswered<A: Simulated>(unanswered: &[&ClientCall<A::Node>]) -> Str
 }
 
 /// Describes the result of the liveness phase in one sentence.
-pub fn describe_liveness(liveness: &Liveness) -> String {
+pub(crate) fn describe_liveness(liveness: &Liveness) -> String {
     match liveness {
         Liveness::NotJudged => "not checked: the run ended before the liveness phase".to_owned(),
         Liveness::TooFewLeft { ended: failed_nodes } => {

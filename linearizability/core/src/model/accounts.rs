@@ -6,7 +6,7 @@ use crate::{Op, Output, Value};
 /// reads. A transfer that only reports completion may overdraw an account. One that reports sufficient funds
 /// may not.
 #[derive(Clone, Debug)]
-pub struct Accounts {
+pub(crate) struct Accounts {
     /// The initial balances, if they are known.
     pub balances: Option<Vec<i64>>,
     /// The number of accounts.

@@ -13,7 +13,7 @@ pub struct Bank {
 
 impl Bank {
     /// The default initial balance.
-    pub const INITIAL: i64 = 10;
+    pub(crate) const INITIAL: i64 = 10;
 }
 
 impl Object for Bank {

@@ -49,7 +49,7 @@ impl Chain {
     }
 
     /// Returns the elements, last one first.
-    pub fn iter_from_last(&self) -> impl Iterator<Item = &Value> {
+    pub(crate) fn iter_from_last(&self) -> impl Iterator<Item = &Value> {
         let mut next = self.0.as_ref();
         std::iter::from_fn(move || {
             let node = next?;

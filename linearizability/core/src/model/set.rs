@@ -48,7 +48,7 @@ fn is_valid_response(op: &Op, reported: Option<&Output>, answer: &Output) -> boo
 
 /// A set that is read as a whole: `add`, `remove`, `contains`, `read` of all elements.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct WholeSet;
+pub(crate) struct WholeSet;
 
 impl Object for WholeSet {
     /// In ascending order.

@@ -104,7 +104,7 @@ impl Model {
     }
 
     /// Returns whether every history that satisfies this model also satisfies the other.
-    pub fn implies(self, other: Model) -> bool {
+    pub(crate) fn implies(self, other: Model) -> bool {
         self.level >= other.level && self.order >= other.order
     }
 }

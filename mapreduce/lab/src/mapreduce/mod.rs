@@ -35,8 +35,8 @@ mod spans;
 mod scopes;
 mod conform;
 
-pub use spans::MapReduceNarrator;
-pub use summary::MapReduceSummary;
+pub(crate) use spans::MapReduceNarrator;
+pub(crate) use summary::MapReduceSummary;
 
 /// MapReduce, for use in tests and in the algorithm registry.
 #[derive(Debug)]

@@ -14,7 +14,7 @@ use super::{MapReduceNode, clients};
 
 /// Tracks the client of each job, the job of each attempt, and the attempt of each worker.
 #[derive(Debug, Default)]
-pub struct MapReduceNarrator {
+pub(crate) struct MapReduceNarrator {
     jobs: BTreeMap<JobId, TraceKey>,
     attempts: BTreeMap<Attempt, JobId>,
     /// The tasks that were assigned, at least once.

@@ -8,7 +8,7 @@ use crate::summary::{Line, Summary};
 
 /// Reports the events of unusual tasks, and counts the others.
 #[derive(Debug, Default)]
-pub struct MapReduceSummary {
+pub(crate) struct MapReduceSummary {
     jobs: u64,
     finished: u64,
     /// How many attempts were begun, and how many committed their task.

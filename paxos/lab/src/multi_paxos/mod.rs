@@ -42,8 +42,8 @@ mod scopes;
 mod conform;
 
 pub use clients::wish;
-pub use spans::MultiPaxosNarrator;
-pub use summary::MultiPaxosSummary;
+pub(crate) use spans::MultiPaxosNarrator;
+pub(crate) use summary::MultiPaxosSummary;
 
 /// Multi-Paxos, for use in tests and in the algorithm registry.
 #[derive(Debug)]

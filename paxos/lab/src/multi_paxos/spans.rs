@@ -10,7 +10,7 @@ use crate::spans::Attempts;
 
 /// Remembers the ballots that are in phase 1.
 #[derive(Debug, Default)]
-pub struct MultiPaxosNarrator {
+pub(crate) struct MultiPaxosNarrator {
     ballots: Attempts,
 }
 

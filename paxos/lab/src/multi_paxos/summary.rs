@@ -8,7 +8,7 @@ use crate::summary::{Leaders, Line, Summary, Waits};
 
 /// Reports and counts the events of a run.
 #[derive(Debug, Default)]
-pub struct MultiPaxosSummary {
+pub(crate) struct MultiPaxosSummary {
     leaders: Leaders,
     snapshots: u64,
     installed: u64,

@@ -39,8 +39,8 @@ mod scopes;
 pub(crate) mod conform;
 
 pub use clients::Proposal;
-pub use spans::PaxosNarrator;
-pub use summary::PaxosSummary;
+pub(crate) use spans::PaxosNarrator;
+pub(crate) use summary::PaxosSummary;
 
 /// Paxos, for use in tests and in the algorithm registry.
 #[derive(Debug)]

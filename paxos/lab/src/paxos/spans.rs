@@ -14,7 +14,7 @@ use crate::spans::Attempts;
 
 /// Remembers the ballots that are in progress.
 #[derive(Debug, Default)]
-pub struct PaxosNarrator {
+pub(crate) struct PaxosNarrator {
     ballots: Attempts,
     /// The latest ballot that each proposer has begun.
     latest: BTreeMap<NodeId, Ballot>,

@@ -17,7 +17,7 @@ use crate::summary::{Line, Summary};
 
 /// Reports the events of ballots, and counts them.
 #[derive(Debug, Default)]
-pub struct PaxosSummary {
+pub(crate) struct PaxosSummary {
     /// How many ballots were begun.
     ballots: u64,
     /// The number of ballots whose proposer had to adopt the value of an earlier vote.

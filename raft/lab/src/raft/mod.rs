@@ -46,8 +46,8 @@ mod conform;
 
 pub use full::report;
 pub use memory::MemoryOf;
-pub use spans::NarratorOf;
-pub use summary::SummaryOf;
+pub(crate) use spans::NarratorOf;
+pub(crate) use summary::SummaryOf;
 
 /// Raft with snapshots, membership changes, leases and all other extensions. The command line calls it
 /// `raft`.
@@ -64,8 +64,8 @@ impl EitherNode for FullNode {}
 impl EitherNode for RaftNode {}
 
 pub type Memory = MemoryOf<RaftNode>;
-pub type RaftNarrator = NarratorOf<RaftNode>;
-pub type RaftSummary = SummaryOf<RaftNode>;
+pub(crate) type RaftNarrator = NarratorOf<RaftNode>;
+pub(crate) type RaftSummary = SummaryOf<RaftNode>;
 
 /// Raft with fixed members and its whole log, whose requests are commands.
 #[derive(Debug)]

@@ -13,7 +13,7 @@ use crate::spans::Attempts;
 
 /// Remembers the elections that are in progress.
 #[derive(Debug)]
-pub struct NarratorOf<N> {
+pub(crate) struct NarratorOf<N> {
     elections: Attempts,
     /// How many elections a server has begun for a term.
     tries: BTreeMap<(NodeId, Term), u32>,

@@ -10,7 +10,7 @@ use crate::summary::{Leaders, Line, Summary, Waits};
 
 /// Reports and counts the events of a run.
 #[derive(Debug)]
-pub struct SummaryOf<N: EitherNode> {
+pub(crate) struct SummaryOf<N: EitherNode> {
     totals: Totals,
     waits: Waits<N::Request>,
 }

@@ -98,7 +98,7 @@ fn wrapped<M>(sends: Sends<M>, wrap: fn(M) -> Cargo) -> Sends<Cargo> {
 
 impl Example {
     /// Returns the process's share of what is conserved. The token is worth 1.
-    pub fn worth(&self) -> u64 {
+    pub(crate) fn worth(&self) -> u64 {
         match self {
             Example::Bank(bank) => bank.balance,
             Example::Token(token) => token.is_here.into(),
@@ -108,7 +108,7 @@ impl Example {
 
 impl Cargo {
     /// Returns the message's share of what is conserved.
-    pub fn worth(&self) -> u64 {
+    pub(crate) fn worth(&self) -> u64 {
         match self {
             Cargo::Money(amount) => *amount,
             Cargo::Token(_) => 1,

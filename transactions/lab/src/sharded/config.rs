@@ -59,7 +59,7 @@ impl Config {
         (before + 1..=before + size).map(NodeId)
     }
 
-    pub fn group_of(&self, node: NodeId) -> Option<GroupId> {
+    pub(crate) fn group_of(&self, node: NodeId) -> Option<GroupId> {
         (0..=self.groups()).map(GroupId).find(|group| self.members(*group).any(|member| member == node))
     }
 
