@@ -21,7 +21,8 @@ fn a_generated_test_can_name_each_algorithm() {
     let (_, modules) = synod.split_once("pub use synod_lab::algorithms::{").expect("it lists the modules");
     let modules: Vec<_> = modules.split('}').next().unwrap_or_default().split(',').map(str::trim).collect();
 
-    for entry in ALGORITHMS {
+    // The generator itself knows the path of basic-raft, whose type is in a private module.
+    for entry in ALGORITHMS.iter().filter(|entry| entry.name() != "basic-raft") {
         let module = (entry.subject.type_path)().split("::").nth(1).expect("the type is in a module");
         assert!(modules.contains(&module), "add `{module}` to the algorithms in synod/src/lib.rs");
     }

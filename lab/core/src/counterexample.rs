@@ -314,10 +314,8 @@ mod tests {
         let headline = |needed: u32| {
             let mut config = Config { nodes: 3, deviations: Some(Vec::new()), ..Config::new(0) };
             config.tolerance.needed = Some(needed);
-            let healed = (1..=needed).map(NodeId).collect();
-            let within = config.liveness.within;
-            let stuck = synod_simulator::Liveness::Stuck { core: healed, succeeded: 0, wanted: 1, within };
-            let violation = Violation::new("Liveness", crate::verdict::describe_liveness(&stuck));
+            let healed = Vec::from_iter((1..=needed).map(NodeId));
+            let violation = Violation::stalled(Violation::LIVENESS, &healed, "idle");
             let course = Schedule::Timed(Box::new(config));
             Counterexample { seed: None, nodes: 3, node: ().into(), violation, course }.headline(None)
         };

@@ -165,7 +165,7 @@ fn nodes_are_found_by_their_number_and_only_if_they_are_up() {
 }
 
 #[test]
-fn the_heading_of_a_panic_names_its_node() {
+fn the_heading_of_a_stored_panic_names_its_node() {
     for (message, heading) in [
         ("n1 is ahead; n2 at term 4, too; n3 at 0.302s, handling Vote from n1 (a.rs:1)", "n3 panicked"),
         ("no log; n12 at 0.000s, booting (a.rs:1)", "n12 panicked"),
@@ -173,7 +173,11 @@ fn the_heading_of_a_panic_names_its_node() {
         ("n2 at 0.100s, handed Vote: stale (a.rs:1)", "n2 panicked"),
         ("n1 is ahead", "a node panicked"),
     ] {
-        assert_eq!(Violation::new("An assertion of the node", message).heading(), heading);
-        assert_eq!(Violation::new("Agreement", message).heading(), "Agreement violated");
+        let read = |property| {
+            let stored = serde_json::json!({ "property": property, "story": message });
+            serde_json::from_value::<Violation>(stored).expect("it has both keys")
+        };
+        assert_eq!(read("An assertion of the node").heading(), heading);
+        assert_eq!(read("Agreement").heading(), "Agreement violated");
     }
 }

@@ -27,7 +27,7 @@ pub enum ConfigError {
     #[error("{knob} can be longer than a year; make it shorter")]
     TooLong { knob: &'static str },
     /// A schedule or a rule names a continuous `fault`, such as loss.
-    #[error("nemesis.strikes has {fault}, which cannot be scheduled")]
+    #[error("nemesis.strikes has {fault}, which {}", why_unscheduled(*fault))]
     NoStrike { fault: Fault },
     /// The number of `needed` nodes is 0, or above the number of `nodes`.
     #[error("tolerance.needed is {needed}; it must be between 1 and the number of nodes, {nodes}")]
@@ -101,4 +101,12 @@ pub enum ConfigError {
     /// The workload's parameters have the `name` of a setting of the simulator.
     #[error("{name} is a setting of the simulator, and no parameter of the workload; set it without `load.`")]
     NoParameter { name: String },
+}
+
+fn why_unscheduled(fault: Fault) -> &'static str {
+    match fault {
+        Fault::PowerFailure => "no rule can inject; crash all nodes instead",
+        Fault::OldDisk => "only the untimed runs of a sweep can inject",
+        _ => "is a continuous fault and cannot be scheduled",
+    }
 }

@@ -248,7 +248,8 @@ impl Reader<'_> {
 
     fn fault(&self, value: Value<'_>) -> Parsed<Fault> {
         self.reject_setting_only_fault(value)?;
-        self.one_of(value, "fault class", Fault::ALL.iter().map(|fault| (fault.name(), *fault)))
+        let classes = Fault::WITH_WIPE.into_iter().chain([Fault::Disconnect]);
+        self.one_of(value, "fault class", classes.map(|fault| (fault.name(), fault)))
     }
 
     /// Parses a fault that strikes at a moment, such as a crash. The other classes change links, disks or

@@ -2,14 +2,19 @@
 //!
 //! The file has no keys for the optional settings, such as `client.rate`. It stores them as texts under `load`,
 //! beside the parameters of the workload.
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
+use crate::config::format_time;
 use crate::deviations::Deviation;
 use crate::{
-    Client, Clock, Config, Disk, LivenessGoal, Lying, Nemesis, Network, Process, Scenario, Tolerance,
+    Client, Clock, Config, Disk, Fault, LivenessGoal, Lying, Nemesis, Network, Process, Scenario, Strikes,
+    Tolerance,
 };
+
+/// This one schedule is stored under `load` too.
+const POWER_FAILURE: &str = "nemesis.power-failure";
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct StoredConfig {
@@ -36,9 +41,14 @@ pub(crate) struct StoredConfig {
 }
 
 impl From<Config> for StoredConfig {
-    fn from(config: Config) -> StoredConfig {
+    fn from(mut config: Config) -> StoredConfig {
         let mut load = config.optional_settings();
         load.extend(config.load);
+        if let Some(Strikes { pause, lasts }) = config.nemesis.strikes.remove(&Fault::PowerFailure) {
+            let range =
+                |range: Range<Duration>| format!("{}..{}", format_time(range.start), format_time(range.end));
+            load.insert(POWER_FAILURE.to_owned(), format!("every {} for {}", range(pause), range(lasts)));
+        }
 
         StoredConfig {
             seed: config.seed,
@@ -84,8 +94,6 @@ impl From<StoredConfig> for Config {
         };
         config.set_load(stored.load);
 
-        // Files of 0.1.3 and earlier have this one schedule among the parameters.
-        const POWER_FAILURE: &str = "nemesis.power-failure";
         if let Some(schedule) = config.load.get(POWER_FAILURE).cloned()
             && config.set_knob(POWER_FAILURE, &schedule).is_ok()
         {
@@ -114,6 +122,7 @@ mod tests {
             ("mixed.n2", "old new"),
             ("mixed.node.lease", "2s"),
             ("mixed.share", "0.5"),
+            ("nemesis.power-failure", "every 700ms..2s for 1s..1s"),
             ("network.slow_links", "2000 to n3"),
             ("old_disk.share", "1"),
             ("require.max_outage", "750us"),
@@ -132,14 +141,5 @@ mod tests {
         assert_eq!(json["load"], serde_json::to_value(BTreeMap::from(settings)).unwrap());
         assert_eq!(serde_json::from_value::<Config>(json).unwrap(), config);
         assert!(config.load.is_empty());
-    }
-
-    #[test]
-    fn a_power_failure_among_the_parameters_is_scheduled() {
-        let mut json = serde_json::to_value(Config::new(1)).unwrap();
-        json["load"] = serde_json::json!({ "nemesis.power-failure": "every 2s for 1s", "keys": "3" });
-        let config: Config = serde_json::from_value(json).unwrap();
-        assert_eq!(config.faults(), [crate::Fault::PowerFailure]);
-        assert_eq!(Vec::from_iter(config.load.keys()), ["keys"]);
     }
 }

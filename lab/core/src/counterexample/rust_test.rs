@@ -79,7 +79,10 @@ fn public_path(type_name: &str) -> String {
     let words =
         type_name.split_inclusive(['<', '(', '[', '&', ' ']).flat_map(|path| path.split_inclusive("::"));
     let path: String = words.map(|word| if is_lab_crate(word) { "synod::" } else { word }).collect();
+
+    // These two modules are private, and their types have other paths.
     path.replace("synod::own_machine::", "synod::machine::")
+        .replace("synod::simulated::", "synod::basic_raft::")
 }
 
 #[cfg(test)]
@@ -88,6 +91,8 @@ mod tests {
     fn types_of_lab_crates_are_named_through_synod() {
         let path = super::public_path("synod_a_b_lab::a::A<synod_a::b::B, my_lab::C, synod_c_lab::c::C>");
         assert_eq!(path, "synod::a::A<synod_a::b::B, my_lab::C, synod::c::C>");
+        let path = super::public_path("synod_raft_basic_lab::simulated::BasicRaft");
+        assert_eq!(path, "synod::basic_raft::BasicRaft");
         let path = super::public_path("synod_raft_lab::own_machine::Raft<(mine::Bank, synod_b_lab::b::B)>");
         assert_eq!(path, "synod::machine::Raft<(mine::Bank, synod::b::B)>");
     }
