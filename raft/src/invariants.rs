@@ -5,9 +5,9 @@
 //! entries, the resulting state is compared instead.
 use alloc::{format, vec::Vec};
 
-use synod_protocol::{Nodes, StateMachine, Violation};
+use synod_protocol::{NodeId, Nodes, StateMachine, Violation};
 
-use crate::{AsServer, Index, Server};
+use crate::{AsServer, Evidence, Index, RaftEvent, Server};
 
 /// The names of the properties, as they appear in violations.
 pub mod name {
@@ -51,6 +51,21 @@ pub fn check<S: StateMachine>(nodes: Nodes<'_, impl AsServer<S>>) -> Checked {
         }
     }
     Ok(())
+}
+
+/// Fails if this event of the server `at` reports a message that proves a violation. The check needs no
+/// server's state, so it suits any node that embeds Raft.
+pub fn check_event(at: NodeId, event: &RaftEvent) -> Checked {
+    let RaftEvent::SawViolation { from, evidence } = event else { return Ok(()) };
+    Err(match evidence {
+        Evidence::SecondLeader(term) => {
+            Violation::new(name::ELECTION_SAFETY, format!("{from} and {at} both lead term {term}"))
+        }
+        Evidence::ReplacesCommitted(term) => Violation::new(
+            name::LEADER_COMPLETENESS,
+            format!("{from} leads term {term}, and would replace an entry that {at} has committed"),
+        ),
+    })
 }
 
 /// 1. "At most one leader can be elected in a given term" (§5.2).

@@ -73,7 +73,7 @@
 //! | 5 | State Machine Safety | no two servers apply different entries at an index |
 //!
 //! A server also asserts what its own code guarantees, where it relies on that. No message trips an
-//! assertion: one that visibly contradicts Figure 3 is ignored with [`RaftEvent::IgnoredNonsense`].
+//! assertion: one that visibly contradicts Figure 3 is ignored with [`RaftEvent::SawViolation`].
 //!
 //! # Beyond Figure 2
 //!
@@ -165,7 +165,7 @@ mod symmetry;
 mod deployment;
 
 mod event;
-pub use event::{RaftEvent, Refusal, SnapshotRefusal, Why};
+pub use event::{Evidence, RaftEvent, Refusal, SnapshotRefusal, Why};
 
 mod view;
 pub use view::{Status, View};

@@ -7,8 +7,8 @@ use synod_protocol::{
 };
 
 use crate::{
-    Chunk, Index, Log, Members, MembersEdit, RaftEvent, Request, Response, RoleName, Settings, SnapshotPiece,
-    SnapshotRefusal, Status, Term,
+    Chunk, Evidence, Index, Log, Members, MembersEdit, RaftEvent, Request, Response, RoleName, Settings,
+    SnapshotPiece, SnapshotRefusal, Status, Term,
     compaction::Compaction,
     follower_read::FollowerRead,
     large_state::LargeState,
@@ -422,9 +422,11 @@ impl<S: StateMachine> Server<S> {
                 let (index, why) = (head.last.last_log_index, SnapshotRefusal::OtherCluster);
                 Some(RaftEvent::IgnoredSnapshot { from, index, why })
             }
-            _ if self.is_from_rival_leader(term, rpc) => Some(RaftEvent::IgnoredNonsense { from }),
+            _ if self.is_from_rival_leader(term, rpc) => {
+                Some(RaftEvent::SawViolation { from, evidence: Evidence::SecondLeader(term) })
+            }
             Rpc::AppendEntries { append, .. } if self.would_cut_committed(term, append) => {
-                Some(RaftEvent::IgnoredNonsense { from })
+                Some(RaftEvent::SawViolation { from, evidence: Evidence::ReplacesCommitted(term) })
             }
             _ => None,
         }

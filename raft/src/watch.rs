@@ -155,6 +155,7 @@ impl<S: StateMachine> Watch<S> {
                     );
                     return Err(Violation::new(name::STATE_MACHINE_SAFETY, message));
                 }
+                Effect::Event(event) => invariants::check_event(node.id(), event)?,
                 _ => {}
             }
 

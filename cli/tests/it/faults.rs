@@ -69,6 +69,17 @@ fn a_kind_without_a_variant_in_the_released_enum_is_injected_and_repeats() {
 #[cfg(feature = "algorithms")]
 #[test]
 #[ignore = "slow"]
+fn a_group_of_raft_whose_twin_breaks_its_safety_fails_the_run() {
+    let dir = folder("raft-twins");
+    for (algorithm, seed) in [("spanner", 14), ("sharded", 0)] {
+        let summary = prints(&dir, &format!("run {algorithm} --seed {seed} --twins 1 --files none"), 1);
+        has(&summary, "both lead term");
+    }
+}
+
+#[cfg(feature = "algorithms")]
+#[test]
+#[ignore = "slow"]
 fn the_summary_names_the_cut_off_nodes_while_byzantine_nodes_stay_active() {
     let dir = folder("cut-off");
     let summary = prints(

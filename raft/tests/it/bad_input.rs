@@ -8,11 +8,12 @@ use insta::assert_snapshot;
 use proptest::{collection::vec, prelude::*, sample::select};
 use synod_kv::Command;
 use synod_protocol::{
-    Answer, Caller, ClientId, Effects, NodeId, Shared, Time,
+    Answer, Caller, ClientId, Effect, Effects, Node, NodeId, Shared, Time,
     by_hand::alone::{self, survives},
 };
 use synod_raft::{
     AppendEntries, Body, Config, Entry, Index, Outcome, Payload, RaftEvent, RaftMessage, Term, Timer,
+    invariants,
 };
 
 use crate::cluster::{Cluster, Server, Wire, append_entries, get, holds, last, n, no_ops, put};
@@ -50,9 +51,6 @@ fn bad_input_is_ignored() {
         (1, 2, 1, append(0, 0, &[1, 0]), "terms that decrease, from the real leader"),
         (3, 2, 1, append(0, 0, &[0, 1]), "an entry of no term"),
         (3, 2, 1, append(u64::MAX, u64::MAX, &[]), "a log of a later term"),
-        (2, 1, 1, append(1, 1, &[1]), "a second leader of the term"),
-        (2, 1, 1, Body::Heartbeat { committed: last(1, 1), round: 0 }, "a second leader's heartbeat"),
-        (2, 1, 2, append(0, 0, &[2]), "a later leader that lacks a committed entry"),
         (2, 1, 1, reply(0, matched(2)), "more than was sent"),
         (2, 1, 1, reply(0, matched(u64::MAX)), "the last entry of all"),
         (2, 1, 1, reply(1, matched(1)), "a round that did not begin"),
@@ -76,6 +74,27 @@ fn bad_input_is_ignored() {
     young.hand(2, 1, 0, append(0, 0, &[]));
     assert_eq!(young.events().pop(), Some((1, RaftEvent::IgnoredNonsense { from: n(2) })));
     assert_eq!(young.node(1).leader(), None);
+}
+
+#[test]
+fn a_message_that_proves_a_violation_changes_nothing_and_is_reported() {
+    let second_leader = "Election Safety violated: n2 and n1 both lead term 1";
+    let replaces =
+        "Leader Completeness violated: n2 leads term 2, and would replace an entry that n1 has committed";
+    for (term, body, violation) in [
+        (1, append(1, 1, &[1]), second_leader),
+        (1, Body::Heartbeat { committed: last(1, 1), round: 0 }, second_leader),
+        (2, append(0, 0, &[2]), replaces),
+    ] {
+        let before = Cluster::with_leader(3).node(1).clone();
+        let mut server = before.clone();
+        let mut out = Effects::default();
+        server.on_message(n(2), &RaftMessage { term: Term(term), body }, &mut out);
+
+        assert_eq!(server, before);
+        let [Effect::Event(event)] = out.as_slice() else { panic!("{out:?} is more than an event") };
+        assert_eq!(invariants::check_event(n(1), event).unwrap_err().to_string(), violation);
+    }
 }
 
 /// A round that was not begun confirms no read.

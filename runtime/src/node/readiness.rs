@@ -15,6 +15,8 @@ use synod_protocol::{
     deployment::{Need, Report},
 };
 
+use crate::diagnostics::warn;
+
 use crate::proto::Standing;
 
 /// A follower has caught up while it is at most this far behind its leader. Under load it always lags a
@@ -22,8 +24,9 @@ use crate::proto::Standing;
 const MAX_LAG: Duration = Duration::from_secs(2);
 
 const INSTALLED: &str = "has installed a peer's snapshot";
+const SAW_VIOLATION: &str = "saw_violation";
 /// The events of the algorithms that get a diagnostic line.
-const LOGGED_EVENTS: [(&str, &str); 7] = [
+const LOGGED_EVENTS: [(&str, &str); 8] = [
     ("took_snapshot", "has taken a snapshot"),
     ("snapshot_failed", "has failed to take a snapshot"),
     ("offered_snapshot", "sends its snapshot to a peer"),
@@ -31,6 +34,7 @@ const LOGGED_EVENTS: [(&str, &str); 7] = [
     ("installed_snapshot", INSTALLED),
     ("installed", INSTALLED),
     ("restored", INSTALLED),
+    (SAW_VIOLATION, "has ignored a message that violates Raft's safety"),
 ];
 
 /// A peer that this node reaches, with the last standing that it sent.
@@ -114,7 +118,7 @@ impl Readiness {
         pause_reason: Option<&str>,
         now: Instant,
     ) -> Vec<String> {
-        self.note_snapshots(events, report, now);
+        self.note_events(events, report, now);
         self.note_members(report);
         self.note_broken_link(report, peers);
 
@@ -348,7 +352,7 @@ impl Readiness {
         }
     }
 
-    fn note_snapshots(&mut self, events: &[(&'static str, u64)], report: &Report, now: Instant) {
+    fn note_events(&mut self, events: &[(&'static str, u64)], report: &Report, now: Instant) {
         for &(event, count) in events {
             let Some(&(_, phrase)) = LOGGED_EVENTS.iter().find(|(name, _)| *name == event) else { continue };
             let new = count - self.events.insert(event, count).unwrap_or(0);
@@ -358,6 +362,14 @@ impl Readiness {
             if phrase == INSTALLED {
                 self.begin_catch_up(now);
             }
+            if event == SAW_VIOLATION {
+                warn(&format!(
+                    "{} {phrase}, so a server has lost data; compare the nodes with `synod admin status`",
+                    self.id
+                ));
+                continue;
+            }
+
             let index = if event == "snapshot_failed" { None } else { report.snapshot_index };
             let index = index.map(|index| format!(", up to index {index}")).unwrap_or_default();
             let times = if new > 1 { format!(" {new} times") } else { String::new() };

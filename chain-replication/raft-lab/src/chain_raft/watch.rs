@@ -91,6 +91,7 @@ impl Observer<ChainRaftNode> for Watch {
                 Effect::Event(Event::Raft(RaftEvent::BecameLeader { term, .. })) => {
                     self.check_one_leader_per_term(id, *term)?
                 }
+                Effect::Event(Event::Raft(event)) => of_raft::check_event(id, event)?,
                 Effect::Event(event) => is_tail = matches!(event, Event::Chain(ChainEvent::Committed { .. })),
                 Effect::Persist(Record::Chain(record)) => {
                     if let ChainRecord::Configured(configuration) = record {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use synod_model_check::{self as model_check, Moment, Seen};
-use synod_protocol::{Nodes, Observer, Place, Step, StepKind, Violation};
-use synod_raft::Index;
+use synod_protocol::{Effect, Nodes, Observer, Place, Step, StepKind, Violation};
+use synod_raft::{Index, invariants};
 use synod_transactions::sharded::{GroupId, Machine, ShardEvent};
 
 use super::{Event, ShardedNode};
@@ -88,6 +88,12 @@ impl Observer<ShardedNode> for Watch {
         nodes: Nodes<'_, ShardedNode>,
     ) -> Result<(), Violation> {
         let Place::Node(id) = step.place else { return Ok(()) };
+        for effect in step.what.effects() {
+            if let Effect::Event(Event::Raft(_, event)) = effect {
+                invariants::check_event(id, event)?;
+            }
+        }
+
         nodes.get(id).map_or(Ok(()), |node| self.on_step(node, matches!(step.what, StepKind::Booted { .. })))
     }
 

@@ -2,7 +2,10 @@
 //! crate `synod-transactions`. This module puts Raft under its groups, and has what the lab needs to test it.
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, Message as _, Note, deployment::Deployment};
+use synod_protocol::{
+    Algorithm, ClientId, Effect, Message as _, Nodes, Note, Observer, Place, Step, Violation,
+    deployment::Deployment,
+};
 use synod_simulator::{Draws, Fault, Group, KnobError, ReuseResponse, Tolerance};
 use synod_transactions::spanner::{Clock, Config, Request, Response, Watch};
 
@@ -57,6 +60,26 @@ impl Algorithm for Spanner {
     }
 }
 
+/// Fails the run if a server of a group sees that Raft's safety is violated.
+#[derive(Clone, Debug)]
+struct RaftEvidence;
+
+impl Observer<SpannerNode> for RaftEvidence {
+    fn observe(&mut self, step: &Step<'_, SpannerNode>, _: Nodes<'_, SpannerNode>) -> Result<(), Violation> {
+        let Place::Node(id) = step.place else { return Ok(()) };
+        for effect in step.what.effects() {
+            if let Effect::Event(Event::Raft(event)) = effect {
+                synod_raft::invariants::check_event(id, event)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn handles_old_disks(&self) -> bool {
+        true
+    }
+}
+
 /// All faults but the two that break the bound on clocks.
 const WITHIN_THE_BOUND: [Fault; Fault::DEFAULT.len() - 2] = {
     let mut faults = [Fault::Loss; _];
@@ -76,7 +99,7 @@ impl Simulated for Spanner {
     crate::forward! {
         random_workload: clients::random_workload,
         promise: clients::promise(),
-        invariants: (Watch::default(), Abandoned::default()),
+        invariants: (RaftEvidence, (Watch::default(), Abandoned::default())),
         coverage_goals: coverage::CoverageGoals::default(),
         predicates: coverage::predicates(),
         format_request: ToString::to_string,
