@@ -306,10 +306,11 @@ impl PeerTable {
         let profile = DiskProfile::read(error.metadata());
         let own_disk = disk_id(table.hello.disk, table.hello.folder);
         let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own_disk));
-        // A peer without a profile is too old to take part, so its word does not stop a node with records.
-        let is_genuine_peer = profile.as_ref().is_some_and(|it| {
-            it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder))
-        });
+        let is_genuine_peer = match &profile {
+            Some(it) => it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),
+            // A peer that is too old to take part may still be the only one that knows of a lost folder.
+            None => table.last_disk(peer.0).is_some() || table.first_members.ids.contains(&peer),
+        };
 
         let must_stop =
             !table.has_records || replacement.is_some() || is_genuine_peer && table.is_member(peer.0);
