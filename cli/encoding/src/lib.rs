@@ -29,21 +29,35 @@ pub fn read(path: impl AsRef<Path>) -> io::Result<String> {
 /// # Errors
 /// There are invalid bytes. The error wraps an [`InLine`].
 pub fn decode(mut bytes: Vec<u8>) -> io::Result<String> {
-    let at_end_of = |valid: &[u8], error: io::Error| {
-        let line = 1 + valid.iter().filter(|byte| **byte == b'\n').count();
-        io::Error::new(error.kind(), InLine { line, error })
-    };
-
     let (encoding, mark_length) = Encoding::for_bom(&bytes).unwrap_or((UTF_8, 0));
-    if encoding == UTF_8 {
-        bytes.drain(..mark_length);
-    } else {
-        let mut converted = Vec::new();
-        Reader::new(&bytes[..]).read_to_end(&mut converted).map_err(|error| at_end_of(&converted, error))?;
-        bytes = converted;
+    if encoding != UTF_8 {
+        return read_all(Reader::new(&bytes[..]));
     }
+
+    bytes.drain(..mark_length);
     String::from_utf8(bytes)
         .map_err(|error| at_end_of(&error.as_bytes()[..error.utf8_error().valid_up_to()], invalid(UTF_8)))
+}
+
+/// Decodes the contents of a log, as [`Reader::of_log`] does.
+///
+/// # Errors
+/// There are invalid bytes. The error wraps an [`InLine`].
+pub fn decode_log(bytes: Vec<u8>) -> io::Result<String> {
+    read_all(Reader::of_log(&bytes[..])?)
+}
+
+fn read_all(mut reader: Reader<&[u8]>) -> io::Result<String> {
+    let mut text = String::new();
+    match reader.read_to_string(&mut text) {
+        Ok(_) => Ok(text),
+        Err(error) => Err(at_end_of(text.as_bytes(), error)),
+    }
+}
+
+fn at_end_of(valid: &[u8], error: io::Error) -> io::Error {
+    let line = 1 + valid.iter().filter(|byte| **byte == b'\n').count();
+    io::Error::new(error.kind(), InLine { line, error })
 }
 
 /// An error, and the line of the text at which it occurred.
@@ -77,6 +91,7 @@ pub struct Reader<R> {
     /// Why the decoder has last stopped.
     stop: DecoderResult,
     is_source_empty: bool,
+    may_be_cut: bool,
 }
 
 impl<R: BufRead> Reader<R> {
@@ -90,7 +105,23 @@ impl<R: BufRead> Reader<R> {
             end: 0,
             stop: DecoderResult::InputEmpty,
             is_source_empty: false,
+            may_be_cut: false,
         }
+    }
+
+    /// Wraps a log. Rotation or a killed process can cut a log within a character, so a part of a character
+    /// at either end is dropped.
+    ///
+    /// # Errors
+    /// The source cannot be read.
+    pub fn of_log(mut source: R) -> io::Result<Self> {
+        // In UTF-8, at most three bytes follow the first one of a character.
+        for _ in 0..3 {
+            if let [0x80..=0xBF, ..] = source.fill_buf()? {
+                source.consume(1);
+            }
+        }
+        Ok(Reader { may_be_cut: true, ..Reader::new(source) })
     }
 }
 
@@ -105,8 +136,9 @@ impl<R: BufRead> BufRead for Reader<R> {
 
             let bytes = self.source.fill_buf()?;
             self.is_source_empty = bytes.is_empty();
+            let must_be_whole = self.is_source_empty && !self.may_be_cut;
             let (stop, read, written) =
-                self.decoder.decode_to_utf8_without_replacement(bytes, &mut self.buffer, bytes.is_empty());
+                self.decoder.decode_to_utf8_without_replacement(bytes, &mut self.buffer, must_be_whole);
             self.source.consume(read);
             (self.stop, self.start, self.end) = (stop, 0, written);
 
@@ -161,6 +193,22 @@ mod tests {
                 assert!(decode(bytes).expect("it is valid") == text);
             }
         }
+    }
+
+    #[test]
+    fn a_log_may_be_cut_within_a_character_but_only_at_its_ends() {
+        let log = "😀a\nb😀".as_bytes();
+        for cut in 1..4 {
+            assert_eq!(decode_log(log[cut..log.len() - cut].into()).expect("it is only cut"), "a\nb");
+        }
+
+        let wide = utf16("a\nb😀", u16::to_le_bytes);
+        for cut in 1..4 {
+            assert_eq!(decode_log(wide[..wide.len() - cut].into()).expect("it is only cut"), "a\nb");
+        }
+
+        let error = decode_log(b"a\nb\xC3\nc".into()).expect_err("it is invalid");
+        assert_eq!(error.to_string(), "line 2: invalid UTF-8; save the file as UTF-8");
     }
 
     #[test]

@@ -208,6 +208,13 @@ fn an_error_may_have_several_lines_and_a_damaged_event_is_none_of_them() {
 }
 
 #[test]
+fn an_event_in_utf_16_is_not_skipped_as_other_output_of_a_log() {
+    let wide: String = "INFO jepsen.util - 0\t:ok\t:read\t7\n".chars().flat_map(|it| [it, '\0']).collect();
+    let log = format!("INFO jepsen.util - 0\t:invoke\t:read\tnil\n{wide}");
+    assert!(refused(&log).starts_with("line 2: this event has NUL bytes"), "{}", refused(&log));
+}
+
+#[test]
 fn a_stale_read_is_found_if_its_value_looks_like_a_failure() {
     table("value", "put,1 error; put,b; get,1 error", "✗");
     table("value", "put,(timeout); put,b; get,(timeout)", "✗");

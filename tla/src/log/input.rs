@@ -60,9 +60,11 @@ impl<'a> Objects<'a> {
         }
 
         let log: Box<dyn Read + 'a> = Box::new(Cursor::new(head).chain(log));
+        let log = BufReader::new(log);
+        let text = if allows_text { Reader::of_log(log)? } else { Reader::new(log) };
         Ok(Objects {
             // Only a `BufReader` yields single bytes quickly.
-            bytes: BufReader::new(Reader::new(BufReader::new(log))).bytes().peekable(),
+            bytes: BufReader::new(text).bytes().peekable(),
             previous_byte: 0,
             line: 1,
             is_in_array: false,

@@ -17,12 +17,12 @@ pub(super) fn read(path: &Path) -> Result<String, Refusal> {
     } else {
         bytes = fs::read(path).map_err(unreadable)?;
     }
-    text_of(bytes)
+    text_of(bytes, synod_cli_encoding::decode)
 }
 
 /// Unpacks and decodes the contents of a file.
-pub(crate) fn text_of(bytes: Vec<u8>) -> Result<String, Refusal> {
-    let text = synod_cli_encoding::decode(unpacked(bytes)?).map_err(|error| match error.kind() {
+pub(crate) fn text_of(bytes: Vec<u8>, decode: fn(Vec<u8>) -> io::Result<String>) -> Result<String, Refusal> {
+    let text = decode(unpacked(bytes)?).map_err(|error| match error.kind() {
         io::ErrorKind::OutOfMemory => Refusal::TooLarge,
         _ => Refusal::NoText(error.to_string()),
     })?;

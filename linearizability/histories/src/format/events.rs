@@ -189,6 +189,12 @@ impl<'a> Events<'a> {
                     self.is_in_error = has_error;
                     return Ok(Some((line, form)));
                 }
+                // To skip this line as other output would lose an event.
+                None if content.contains('\0') && Row::of(&content.replace('\0', "")).is_some() => {
+                    let reason =
+                        "this event has NUL bytes, as UTF-16 does; save the file as UTF-8".to_owned();
+                    return Err(HistoryError::Log { line, reason });
+                }
                 None if (is_log || self.is_in_error) && !is_like_event(content)
                     || content.trim().is_empty() => {}
                 None => {

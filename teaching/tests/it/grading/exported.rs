@@ -15,7 +15,7 @@ use crate::{folder, lab, run_to_end};
 
 #[test]
 #[ignore = "slow"]
-fn a_moved_repository_reports_its_points_and_is_graded_in_any_encoding() {
+fn a_moved_repository_reports_its_points_and_is_graded_in_utf_16() {
     let dir = folder("exported");
     assert_eq!(lab(&dir, "export ping overload --no-hints -o template").0, Some(0));
     fs::rename(dir.join("template"), dir.join("ada")).unwrap();
@@ -31,6 +31,14 @@ fn a_moved_repository_reports_its_points_and_is_graded_in_any_encoding() {
     let script = workflow.rsplit("run: |\n").next().unwrap().replace("points overload cargo", "");
     let mut step = Program::new("bash");
     step.args(["-e", "-c", &script]).env("RUNNER_TEMP", &dir).env("GITHUB_STEP_SUMMARY", dir.join("summary"));
+
+    // The grader reads UTF-16, and the compiler in the student's own repository does not.
+    run_to_end(in_project(&mut step, &dir.join("ada")));
+    let summary = fs::read_to_string(dir.join("summary")).unwrap();
+    assert!(summary.contains("src/solution.rs: invalid UTF-8; save the file as UTF-8"), "{summary}");
+
+    fs::write(dir.join("ada/ping/src/solution.rs"), text).unwrap();
+    fs::remove_file(dir.join("summary")).unwrap();
     let (code, printed, error) = run_to_end(in_project(&mut step, &dir.join("ada")));
     let summary = fs::read_to_string(dir.join("summary")).unwrap();
     assert!(code == Some(0) && summary.contains("\n75 of 100 points\n"), "{printed}{error}");

@@ -66,7 +66,8 @@ fn read(reader: &mut Reader<'_>, path: &Path, mut file: impl Read, logs: &mut Lo
     let name = path.display().to_string();
     let mut bytes = Vec::new();
     file.read_to_end(&mut bytes).map_err(|error| Failure::environment(anyhow!("{name}: {error}")))?;
-    let text = lin::text_of(bytes).map_err(|why| Failure::usage(anyhow!("{name}: {why}")))?;
+    let text = lin::text_of(bytes, synod_cli_encoding::decode_log)
+        .map_err(|why| Failure::usage(anyhow!("{name}: {why}")))?;
     if super::is_own_trace(text.lines().next().unwrap_or_default().as_bytes()) {
         return Err(Failure::usage(anyhow!(
             "{name} is a file of `synod run`, and not a log; give a trace alone and uncompressed"
