@@ -15,3 +15,17 @@ use synod::{
     simulator::{Config, ConfigError, Scenario, Site},
     telemetry::{LeadershipChange, Milestone, Round, Task, TraceKey, Verdict, trace_file::Header},
 };
+
+/// The manual offers `basic-raft` as an example, so a user's copy of it must find these paths.
+mod basic_raft {
+    use synod::{
+        Sometimes, Tally,
+        deployment::Deployment,
+        explore::{Explored, Moment, Seen, Watch},
+        film::{in_sentences, raft},
+        key_value,
+        lecture::LEADER,
+        load::{Load, WorkloadParams},
+        narrates, readable,
+    };
+}

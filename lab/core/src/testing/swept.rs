@@ -170,8 +170,9 @@ impl Sweep {
         self
     }
 
-    /// Works like [`new`](Sweep::new), but takes the test's name and its folder for failures from a
-    /// `synod::testing::Test`.
+    /// Works like [`new`](Sweep::new), but takes the test's name and its folder for failures from
+    /// `test`.
+    #[doc(hidden)]
     pub fn of<A: Simulated>(test: Test) -> Sweep {
         Sweep {
             subject: subject::<A>(),
