@@ -27,7 +27,7 @@ pub struct Partitions(Outages);
 impl Partitions {
     /// Updates the partitions. Call this for every step.
     pub fn observe<N: Node>(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) {
-        match step.fault_event(nodes).as_deref() {
+        match step.fault_event(nodes) {
             // A new phase of the run, such as the liveness check, ends the injected partitions.
             Some(FaultEvent::Phase(_)) => self.0 = Outages::default(),
             Some(event) => self.0.record(event),
@@ -73,7 +73,7 @@ pub struct Tally {
 impl Tally {
     /// Creates a tally with a count of 0 for each of these goals.
     pub fn of(names: &[&str]) -> Tally {
-        Tally { counts: names.iter().map(|name| ((*name).to_owned(), 0)).collect(), ..Tally::default() }
+        Tally { counts: names.iter().map(|name| ((*name).to_owned(), 0)).collect() }
     }
 
     /// Counts one more time that this coverage goal was reached.
@@ -138,7 +138,7 @@ impl<S> Counting<S> {
 
 impl<N: Node, S: Sometimes<N>> Observer<N> for Counting<S> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        self.has_safety_ended |= matches!(step.fault_event(nodes).as_deref(), Some(FaultEvent::Phase(_)));
+        self.has_safety_ended |= matches!(step.fault_event(nodes), Some(FaultEvent::Phase(_)));
         if !self.has_safety_ended {
             self.detector.watch(step, nodes, &mut self.tally);
         }

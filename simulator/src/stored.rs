@@ -7,4 +7,6 @@ mod cut;
 pub(crate) use cut::StoredCut;
 
 mod draws;
+
+pub(crate) use config::POWER_FAILURE;
 pub(crate) use draws::{DrawId, Route};

@@ -227,7 +227,7 @@ impl<A: Simulated> Observer<A::Node> for Diagram<A> {
                     self.rows.add_row(Some(called_node), None, "◀", text);
                 }
             }
-            _ if let Some(event) = step.what.fault_event() => self.rows.add_fault(&event),
+            _ if let Some(event) = step.what.fault_event() => self.rows.add_fault(event),
             _ => {}
         }
         self.follow_outputs(step, (self.rows.len() > row).then_some(row));

@@ -174,7 +174,7 @@ impl<N: Node> Observer<N> for SeriesRecorder<N> {
                     builder.client_counts.add(ANSWERS, 1);
                 }
             }
-            _ if let Some(event) = step.what.fault_event() => builder.on_fault(step.at, &event),
+            _ if let Some(event) = step.what.fault_event() => builder.on_fault(step.at, event),
             (StepKind::Booted { .. }, Place::Node(node)) => builder.outages.set_up(node, true),
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
                 builder.outages.set_up(node, false)

@@ -173,7 +173,7 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let line = match (&step.what, step.place) {
             (StepKind::Fault { .. }, _) => {
-                step.what.fault_event().map(|event| fault_line(&event, &|id| nodes.get(id).is_some()))
+                step.what.fault_event().map(|event| fault_line(event, &|id| nodes.get(id).is_some()))
             }
             (StepKind::Crashed { .. }, Place::Node(node)) => Some(Line::new(format!("{node} crashes"))),
             // A boot at time zero is the start of the run, not a restart.

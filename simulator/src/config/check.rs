@@ -7,6 +7,7 @@ use synod_protocol::{NodeId, Time};
 
 use super::{Config, ConfigError, Delay, KnobError, ScriptedCall, Strikes};
 use crate::deviations::Deviation;
+use crate::stored::POWER_FAILURE;
 use crate::{Fault, When};
 
 impl Config {
@@ -81,6 +82,11 @@ impl Config {
     fn check_load(&self) -> Result<(), ConfigError> {
         let mut scratch = Config::new(0);
         for (name, value) in &self.load {
+            if name == POWER_FAILURE {
+                scratch.set_knob(name, value)?;
+                return Err(ConfigError::NoParameter { name: name.clone() });
+            }
+
             match scratch.set_optional(name, value) {
                 Some(Ok(())) => return Err(ConfigError::NoParameter { name: name.clone() }),
                 Some(Err(due)) => {

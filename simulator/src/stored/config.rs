@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// This one schedule is stored under `load` too.
-const POWER_FAILURE: &str = "nemesis.power-failure";
+pub(crate) const POWER_FAILURE: &str = "nemesis.power-failure";
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct StoredConfig {
@@ -141,5 +141,13 @@ mod tests {
         assert_eq!(json["load"], serde_json::to_value(BTreeMap::from(settings)).unwrap());
         assert_eq!(serde_json::from_value::<Config>(json).unwrap(), config);
         assert!(config.load.is_empty());
+    }
+
+    #[test]
+    fn an_invalid_schedule_of_power_failures_is_refused() {
+        let mut json = serde_json::to_value(Config::new(1)).unwrap();
+        json["load"] = serde_json::json!({ POWER_FAILURE: "often" });
+        let error = serde_json::from_value::<Config>(json).unwrap().check().unwrap_err();
+        assert!(error.to_string().contains(POWER_FAILURE), "{error}");
     }
 }

@@ -73,7 +73,7 @@ pub(super) fn simpler_mixes(config: &Config) -> Vec<Config> {
     // The simplest candidate changes no setting on any node.
     add_candidate(&|candidate| candidate.mixed = Mixed::default());
     // Each of these candidates leaves one setting at its old value.
-    for (setting, _) in &config.mixed.new_values {
+    for setting in config.mixed.new_values.keys() {
         add_candidate(&|candidate| _ = candidate.mixed.new_values.remove(setting));
     }
 

@@ -128,7 +128,7 @@ impl<N: Node> Observer<N> for FaultPeriods {
                 self.open.push((crash(node), step.at));
             }
             (StepKind::Booted { .. }, Place::Node(node)) => self.close(&crash(node), step.at),
-            _ if let Some(event) = step.what.fault_event() => self.record(&event, step.at),
+            _ if let Some(event) = step.what.fault_event() => self.record(event, step.at),
             _ => {}
         }
         Ok(())

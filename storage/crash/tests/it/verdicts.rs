@@ -138,7 +138,8 @@ fn each_bug_is_found_and_shrunk() {
     rewrites-on-open: seed 0 fails with 2 operation(s)
       1. 1
       2. 3
-    in operation 2, the power fails before: write list at 1..2
+    in operation 2, the power fails before: sync list
+    the disk loses unsynced bytes of list (0..2)
     in recovery, the power fails before: write list at 0..1
     recovery finds [], but must find one of [[1], [1, 3]]
     ______________##: seed 0 fails with 0 operation(s)
