@@ -137,7 +137,8 @@ fn a_counterexample_of_a_panic_keeps_its_cause() {
     let report = json_of(&exits(&dir, "replay panic.replay.jsonl --json", 1));
     assert_eq!(report["violation"]["property"], "Leader Completeness");
     let replayed = prints(&dir, "replay panic.replay.jsonl", 1);
-    has(&replayed, "when this was written: n3 panicked: Leader Completeness");
+    has(&replayed, "✗ seed 2: n3 panicked: Leader Completeness");
+    has(&replayed, "✗ Leader Completeness: n2 leads term 2, and would replace an entry that n3 has");
 }
 
 #[test]
