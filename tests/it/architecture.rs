@@ -292,7 +292,7 @@ const IN_TESTS: &[(&str, &[&str])] = &[
     ("storage", &["storage-crash"]),
     ("protocol-codec-tests", &["protocol-codec"]),
     ("model-check-tests", &["model-check"]),
-    ("simulator-tests", &["simulator", "runtime-log"]),
+    ("simulator-tests", &["simulator", "protocol-harness", "runtime-log"]),
     // The tests of spans need runs with faults.
     ("telemetry", &["simulator"]),
     // These tests need runs of real algorithms.
