@@ -204,7 +204,7 @@ fn every_state_of_a_simulated_run_is_one_of_the_model() {
 fn a_counterexample_with_a_break_replays_in_the_simulator() {
     let explore = |budget| explore_with_invariants::<Talker>(scope(budget), Limits::default());
     let unbroken = explore("timers=2,duplicates=1").expect("it can be checked");
-    assert!(unbroken.is_exhausted && unbroken.found.is_none());
+    assert!(unbroken.is_conclusive() && unbroken.found.is_none());
 
     for budget in ["timers=2,drops=1", "timers=2,crashes=1"] {
         let found = explore(budget).expect("it can be checked").found.expect("a connection breaks");

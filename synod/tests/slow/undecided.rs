@@ -1,6 +1,6 @@
 //! A history on which the promise's checker gives up is no pass, in any engine.
 use synod::{Entry, prelude::*, properties::Judged};
-use synod_lab::explore::{Limits, Options};
+use synod_lab::explore::Options;
 
 use crate::{Ask, Register, Server};
 
@@ -61,12 +61,13 @@ fn the_walks_that_look_further_need_a_verdict_too() {
 #[test]
 fn a_report_does_not_count_as_exhaustive() {
     let budget = Some("crashes=0,timers=0,requests=2".to_owned());
-    let limits = Limits::default();
-    let options = Options { budget, limits, ..Options::default() };
+    let options = Options { budget, ..Options::default() };
     let check = Entry::of::<Unsure>("").check.expect("every algorithm has a scope");
 
     let explored = (check.explore)(&options, &|_| true).expect("it can be checked");
-    assert!(explored.found.is_none() && !explored.is_exhausted && !explored.always.contains(&"Few Answers"));
+    assert!(
+        explored.found.is_none() && !explored.is_conclusive() && !explored.always.contains(&"Few Answers")
+    );
 }
 
 #[test]

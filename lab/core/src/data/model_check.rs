@@ -204,6 +204,11 @@ impl CheckReport {
         self.unchecked.push((property.to_owned(), reason.to_owned()));
     }
 
+    /// Returns whether the search visited every state, and every history got a verdict.
+    pub fn is_conclusive(&self) -> bool {
+        self.is_exhausted && !self.has_undecided_history
+    }
+
     /// Returns the verdict on each property of the scope.
     pub fn verdicts(&self) -> Verdicts {
         let violation = self.found.as_ref().map(|found| &found.counterexample.violation);

@@ -60,7 +60,7 @@ impl Report {
         match &self.exploration.found {
             Some(_) => Exit::Violated,
             None if self.was_interrupted => Exit::Interrupted,
-            None if !self.is_exhausted() || self.exploration.has_undecided_history => Exit::Inconclusive,
+            None if self.was_interrupted || !self.exploration.is_conclusive() => Exit::Inconclusive,
             None => Exit::Holds,
         }
     }
