@@ -224,6 +224,7 @@ fn the_faults_of_a_trace_are_read_with_or_without_their_events() {
     assert!(with == without, "the timelines differ");
 }
 
+/// The sample lacks the viewer's script and styles, which hold no data.
 #[test]
 fn a_timeline_repeats_its_run() {
     let dir = files_of_0_1_3("stored-timeline");
