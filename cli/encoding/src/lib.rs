@@ -65,7 +65,7 @@ fn at_end_of(valid: &[u8], error: io::Error) -> io::Error {
 pub struct InLine {
     /// The line, counted from 1.
     pub line: usize,
-    /// What is wrong there, and the remedy.
+    /// The error in that line, whose message includes the remedy.
     pub error: io::Error,
 }
 
@@ -79,7 +79,7 @@ impl Error for InLine {}
 
 /// Decodes a stream to UTF-8.
 ///
-/// It yields all text before an invalid byte and fails only then, so a caller that counts lines knows the
+/// The reader yields all text before an invalid byte and then fails, so a caller that counts lines knows the
 /// place. `encoding_rs_io` would replace such a byte.
 pub struct Reader<R> {
     source: R,
