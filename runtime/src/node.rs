@@ -369,7 +369,7 @@ fn run(
     let peers = outbound::Peers::start(&info, &control)?;
     let mut outputs = Outputs {
         // The table of open calls numbers new client sessions from the range that this boot has reserved.
-        calls: calls::Calls::new(id, disk_number, session_numbers),
+        calls: calls::Calls::new(id, sessions::Sessions::new(id, disk_number, boots, session_numbers)),
         peers,
         // This budget limits the bytes of large responses to clients.
         long_answers: client_limits::LongAnswerBudget::new(),

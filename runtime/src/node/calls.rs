@@ -5,7 +5,6 @@
 use std::{
     collections::HashMap,
     hash::{BuildHasher, RandomState},
-    ops::Range,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -121,13 +120,13 @@ fn session_of(caller: Caller) -> Session {
 }
 
 impl Calls {
-    pub(super) fn new(id: NodeId, disk: u64, numbers: Range<u64>) -> Calls {
+    pub(super) fn new(id: NodeId, sessions: Sessions) -> Calls {
         let waiting = HashMap::new();
         let latest_write = HashMap::new();
         let backlog = Backlog::new(Instant::now());
         Calls {
             id,
-            sessions: Sessions::new(id, disk, numbers),
+            sessions,
             is_coordinator_up: Vec::new(),
             waiting,
             latest_write,

@@ -17,6 +17,10 @@ const GENERAL: u32 = 0b111;
 const READ_ONLY: u32 = 0b101;
 const MARKER_SHIFT: u32 = 29;
 
+/// Each boot begins this many slots after the previous one. Calls outlive a restart of the node, and one that
+/// began at the same slot would outdate their sessions at once. The golden ratio keeps several boots apart.
+const SLOTS_BETWEEN_BOOTS: u64 = MAX_CALLS as u64 * 618 / 1_000;
+
 /// Says whether some node has given this id out for calls that may write.
 pub(super) fn is_given_out(client: ClientId) -> bool {
     client.0 >> MARKER_SHIFT > READ_ONLY
@@ -37,10 +41,12 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    pub(super) fn new(id: NodeId, disk: u64, numbers: Range<u64>) -> Sessions {
+    pub(super) fn new(id: NodeId, disk: u64, boots: u64, numbers: Range<u64>) -> Sessions {
+        let first_slot = boots.wrapping_mul(SLOTS_BETWEEN_BOOTS) % MAX_CALLS as u64;
         let unused = |marker: u32| {
             let first = marker << MARKER_SHIFT | (disk as u32 & 0xfff) << 17 | id.0 << 10;
-            (0..MAX_CALLS as u32).map(|slot| Session { client: first | slot, number: 0 }).collect()
+            let slots = (first_slot..MAX_CALLS as u64).chain(0..first_slot);
+            slots.map(|slot| Session { client: first | slot as u32, number: 0 }).collect()
         };
         Sessions {
             highest_number: numbers.start,
@@ -81,8 +87,17 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_restart_does_not_begin_with_the_ids_of_calls_that_are_still_open() {
+        let mut in_use = std::collections::BTreeSet::new();
+        for boots in 1..=3 {
+            let mut sessions = Sessions::new(NodeId(1), 0, boots, 1..10_000);
+            assert!((0..200).all(|_| in_use.insert(sessions.open(false).client)), "boot {boots}");
+        }
+    }
+
+    #[test]
     fn an_open_session_outlasts_reads_and_calls_that_release_theirs() {
-        let mut sessions = Sessions::new(NodeId(1), 0, 1..10_000);
+        let mut sessions = Sessions::new(NodeId(1), 0, 1, 1..10_000);
         let first = sessions.open(false);
         sessions.release(first);
         let open = sessions.open(false);

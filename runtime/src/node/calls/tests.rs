@@ -42,7 +42,7 @@ impl TestNode {
     fn new() -> TestNode {
         let disk_replacements = 0;
         let call_numbers = 1..1_000;
-        let calls = Calls::new(NodeId(1), disk_replacements, call_numbers);
+        let calls = Calls::new(NodeId(1), Sessions::new(NodeId(1), disk_replacements, 1, call_numbers));
         let queued_writes = VecDeque::new();
         let clients = Vec::new();
         TestNode {
