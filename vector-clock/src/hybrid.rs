@@ -7,6 +7,9 @@
 //! and four cases for what becomes of them. As one number with `l` in the upper bits, all four are one rule:
 //! the next timestamp is the one after all that were seen, or the wall clock with `c = 0`, whichever is
 //! higher.
+//!
+//! Deviation: the paper assumes that wall clocks are close. Here a timestamp lags behind a wall clock that has
+//! jumped ahead, until another reading confirms the jump.
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -18,11 +21,10 @@ const LOGICAL_BITS: u32 = 16;
 /// Milliseconds since 1970 in the upper 48 bits (`l`), and a counter within the millisecond in the lower 16
 /// (`c`).
 ///
-/// If a happened before b, then `a < b`. JavaScript and jq round a number of this size, unless it is written
-/// as [`JsonSafe`](crate::JsonSafe).
+/// If a happened before b, then `a < b`. JSON has it as a string, because JavaScript and jq would round it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Timestamp(pub u64);
+pub struct Timestamp(#[serde(with = "crate::json_safe")] pub u64);
 
 impl Timestamp {
     /// Returns the first timestamp of this millisecond.
@@ -54,8 +56,11 @@ impl fmt::Display for Timestamp {
 }
 
 /// The hybrid logical clock of one process. The caller supplies the wall clock's time, which this crate never
-/// reads. Pass that time through a [`WallClockGuard`](crate::WallClockGuard): the clock believes any reading,
-/// and others refuse its timestamps for as long as one was ahead.
+/// reads.
+///
+/// The clock never goes back, so following one wrong reading would make peers refuse it for as long as that
+/// was ahead. It therefore follows a step of more than `max_drift_ms` only at the next reading. A pause looks
+/// like such a step: see [`confirm`](HybridClock::confirm).
 ///
 /// Timestamps rise even if the wall clock stands still or jumps back. They rise across restarts too, if the
 /// clock was made by [`restarted`](HybridClock::restarted): it gives no timestamp above a bound that is on
@@ -83,18 +88,21 @@ pub struct HybridClock {
     /// The persisted bound. The clock issues no timestamp above it.
     written: Timestamp,
     max_drift_ms: u64,
+    /// The previous reading of the wall clock, if the clock has not followed it.
+    #[serde(skip)]
+    withheld_ms: Option<u64>,
 }
 
 impl HybridClock {
     /// Creates a clock for a process that never restarts. It refuses messages from more than `max_drift_ms`
     /// ahead.
     pub fn new(max_drift_ms: u64) -> HybridClock {
-        HybridClock { latest: Timestamp(0), written: Timestamp(u64::MAX), max_drift_ms }
+        HybridClock { latest: Timestamp(0), written: Timestamp(u64::MAX), max_drift_ms, withheld_ms: None }
     }
 
     /// Creates a clock for a process that may have run before, with the bound that its disk holds.
     pub fn restarted(max_drift_ms: u64, written: Timestamp) -> HybridClock {
-        HybridClock { latest: written, written, max_drift_ms }
+        HybridClock { latest: written, written, max_drift_ms, withheld_ms: None }
     }
 
     /// Returns a timestamp for a local event, or for a message to send.
@@ -118,14 +126,42 @@ impl HybridClock {
         self.after(self.latest.max(message), wall_ms)
     }
 
+    /// Reports a reading of the wall clock without making a timestamp. After a pause, call this and then
+    /// [`now`](HybridClock::now), each with a reading of its own, so that the timestamp does not lag.
+    pub fn confirm(&mut self, wall_ms: u64) {
+        // An equal reading confirms nothing, but two real ones may well fall into the same millisecond.
+        self.withheld_ms = Some(wall_ms.saturating_sub(1));
+    }
+
+    /// Returns the latest time that one wrong reading cannot have put more than `max_drift_ms` ahead.
+    fn believed_ms(&self, wall_ms: u64) -> u64 {
+        let is_near = |earlier_ms: u64| wall_ms.saturating_sub(earlier_ms) <= self.max_drift_ms;
+        // A new clock has nothing to compare its first reading with.
+        let is_new = self.latest == Timestamp(0) && self.withheld_ms.is_none();
+        if is_new || is_near(self.latest.millis()) {
+            return wall_ms;
+        }
+
+        // A caller may pass one reading to several methods, so only a different one counts.
+        match self.withheld_ms.filter(|withheld_ms| *withheld_ms != wall_ms) {
+            Some(withheld_ms) if is_near(withheld_ms) => wall_ms,
+            Some(withheld_ms) => withheld_ms,
+            None => self.latest.millis(),
+        }
+    }
+
     fn after(&mut self, seen: Timestamp, wall_ms: u64) -> Result<Timestamp, ClockError> {
         // If more than 65,536 events are in one millisecond, the counter runs over into the next one.
         let logical = Timestamp(seen.0.checked_add(1).ok_or(ClockError::Exhausted)?);
-        let next = logical.max(Timestamp::from_millis(wall_ms)?);
+        Timestamp::from_millis(wall_ms)?;
+        let believed_ms = self.believed_ms(wall_ms);
+        let next = logical.max(Timestamp::from_millis(believed_ms)?);
         if next > self.written {
             return Err(ClockError::BoundNotWritten { next });
         }
+
         self.latest = next;
+        self.withheld_ms = (believed_ms < wall_ms).then_some(wall_ms);
         Ok(next)
     }
 
@@ -142,7 +178,7 @@ impl HybridClock {
         let for_ms = for_ms.min(self.max_drift_ms.saturating_sub(1));
         // Count from the wall clock, and not from the latest timestamp, or each restart in a crash loop would
         // add to the drift.
-        let until_ms = wall_ms.saturating_add(for_ms).max(self.latest.millis());
+        let until_ms = self.believed_ms(wall_ms).saturating_add(for_ms).max(self.latest.millis());
         Timestamp::from_millis(until_ms.saturating_add(1))
     }
 

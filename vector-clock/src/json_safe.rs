@@ -1,23 +1,14 @@
-//! A form of JSON that survives JavaScript and jq, which round whole numbers above 2⁵³.
+//! A form of JSON that survives JavaScript and jq, which round whole numbers from 2⁵³ on.
 //!
-//! Random ids and all hybrid timestamps are that large. The plain form has them as numbers, as stored
-//! documents do. This form writes them as strings, and reads both.
+//! This form has such numbers as strings, and its reader takes both. Ids and timestamps always use it. For
+//! 64-bit numbers of your own, wrap a value in [`JsonSafe`], or mark a field:
 //!
 //! ```
-//! use serde::{Deserialize, Serialize};
-//! use synod_vector_clock::{JsonSafe, Timestamp};
+//! #[derive(serde::Serialize, serde::Deserialize)]
+//! struct Order(#[serde(with = "synod_vector_clock::json_safe")] u64);
 //!
-//! let stamp = Timestamp::from_millis(1_800_000_000_000)?;
-//! assert_eq!(serde_json::to_string(&JsonSafe::new(stamp))?, r#""117964800000000000""#);
-//!
-//! #[derive(Serialize, Deserialize)]
-//! struct Message {
-//!     #[serde(with = "synod_vector_clock::json_safe")]
-//!     sent: Timestamp,
-//! }
-//! let message: Message = serde_json::from_str(r#"{"sent":"117964800000000000"}"#)?;
-//! assert_eq!(message.sent, stamp);
-//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! assert_eq!(serde_json::to_string(&Order(1 << 53))?, r#""9007199254740992""#);
+//! # Ok::<(), serde_json::Error>(())
 //! ```
 //!
 //! serde reads flattened fields, and untagged or internally tagged enums, before it knows their types. So
@@ -32,7 +23,7 @@ mod write;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub struct JsonSafe<T> {
-    /// A clock, or anything that holds clocks.
+    /// The value, which may hold such integers at any depth.
     pub value: T,
 }
 

@@ -14,6 +14,7 @@ use crate::{ClockError, ProcessId};
 pub struct LamportStamp {
     // The order of the fields is the order of stamps.
     /// The value of the logical clock at the event: C(a) in the paper.
+    #[serde(with = "crate::json_safe")]
     pub time: u64,
     /// Where the event happened. It breaks ties between equal times.
     pub process: ProcessId,

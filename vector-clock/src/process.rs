@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 /// The id of a participant in a clock: a process, a replica or a device.
 ///
 /// Two live processes never share a number. A process that loses its state must restart under a new number.
-/// JavaScript and jq round a number above 2⁵³, unless it is written as [`JsonSafe`](crate::JsonSafe).
+/// JSON has a number from 2⁵³ on as a string, because JavaScript and jq would round it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct ProcessId(pub u64);
+pub struct ProcessId(#[serde(with = "crate::json_safe")] pub u64);
 
 impl fmt::Display for ProcessId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -23,6 +23,7 @@ pub struct Dot {
     /// Where the event happened.
     pub process: ProcessId,
     /// The event's position among those of its process, from 1.
+    #[serde(with = "crate::json_safe")]
     pub counter: u64,
 }
 

@@ -15,7 +15,7 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
 
-use crate::{ClockError, DecodeError, Dot, ProcessId, VersionVector, by_process};
+use crate::{ClockError, DecodeError, Dot, ProcessId, VersionVector};
 
 /// The concurrent values of one key at one server, with the context that a client gives back when it writes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -36,7 +36,7 @@ struct Writes<V> {
 fn read_servers<'de, D: Deserializer<'de>, V: Deserialize<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<ProcessId, Writes<V>>, D::Error> {
-    let servers: BTreeMap<_, Writes<V>> = by_process::deserialize(deserializer)?;
+    let servers: BTreeMap<_, Writes<V>> = BTreeMap::deserialize(deserializer)?;
     if servers.values().any(|writes| writes.current.len() as u64 > writes.latest) {
         return Err(D::Error::custom(DecodeError::Malformed("a server has more values than writes")));
     }

@@ -14,7 +14,6 @@ use crate::{ClockError, Dot, ProcessId, VersionVector};
 /// since.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StabilityTracker {
-    #[serde(deserialize_with = "crate::by_process::deserialize")]
     members: BTreeMap<ProcessId, VersionVector>,
 }
 

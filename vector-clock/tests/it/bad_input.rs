@@ -80,6 +80,7 @@ fn time_goes_on_while_the_wall_clock_is_back() {
     }
     assert_eq!(latest.millis(), 1_000_001, "65,536 events are a millisecond");
     assert_eq!(clock.drift_ms(10), 999_991);
+    clock.confirm(2_000_000);
     assert_eq!(clock.now(2_000_000), Timestamp::from_millis(2_000_000), "the wall clock has caught up");
 }
 

@@ -12,4 +12,3 @@ mod named;
 mod restarts;
 mod saved;
 mod siblings;
-mod wall_clock;

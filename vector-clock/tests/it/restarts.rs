@@ -70,3 +70,27 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn one_wrong_reading_shuts_no_node_out() {
+    const NOON: u64 = 1_800_000_000_000;
+    for (pause_ms, error_ms) in [(10, 18_000_000), (60_000, 18_000_000), (60_000, 501)] {
+        for wrong in 1..5 {
+            let mut clock = HybridClock::restarted(500, Timestamp::from_millis(NOON).expect("a time"));
+            for number in 1..9 {
+                let true_ms = NOON + number * pause_ms;
+                let read_ms = if number == wrong { true_ms + error_ms } else { true_ms };
+                if number == 8 {
+                    clock.confirm(true_ms);
+                }
+                let bound = clock.next_bound(read_ms, 400).expect("a time");
+                clock.bound_is_written(bound);
+                assert!(bound.millis() <= true_ms + 500, "a restart would begin at {bound}");
+
+                let stamp = clock.now(read_ms).expect("the bound is written");
+                assert!(stamp.millis() <= true_ms, "{stamp} after reading {wrong}");
+                assert!(stamp.millis() == true_ms || number < 8, "{stamp} lags");
+            }
+        }
+    }
+}
