@@ -30,8 +30,8 @@ pub enum TextError {
     /// Like [`Gap`](TextError::Gap), but the missing operation is another replica's.
     #[error("the operation's author had seen change {0}, which has not arrived yet")]
     NotSeenYet(Dot),
-    /// Two replicas share a number, or one lost its latest changes and continued. When in doubt, take a new
-    /// number. [`Text::recover_from`](crate::Text::recover_from) saves the edits of both.
+    /// Two replicas share a number, or one lost its latest changes and resumed.
+    /// [`Text::recover_from`](crate::Text::recover_from) saves the edits of both.
     #[error(
         "{0} is used by two replicas: a different operation has the same id; give each replica its own number"
     )]

@@ -2,7 +2,11 @@
 //! them.
 use std::iter;
 
-use crate::{Text, history::Run, inserted::split_chars};
+use crate::{
+    Change, Operation, Text,
+    history::{Entry, Run},
+    inserted::split_chars,
+};
 
 /// The placeholder for a deleted character whose content is gone. An insertion needs one character for each
 /// id, and Unicode reserves this noncharacter for a program's internal use.
@@ -15,33 +19,42 @@ pub(crate) fn may_be_equal(ours: &str, theirs: &str) -> bool {
 }
 
 impl Text {
-    /// Returns all that was ever inserted, with a placeholder for each deleted character. It also returns the
-    /// authors of those, in ascending order.
-    pub(crate) fn inserted_without_deleted(&self) -> (String, Vec<u32>) {
-        let mut kept = String::new();
-        let mut authors = Vec::new();
-        for entry in &self.history.entries {
-            let Run::Insert { first, .. } = entry.run else { continue };
-            let mut rest = self.history.text(entry, 0, entry.len);
-            let mut done = 0;
-            while done < entry.len {
-                let at = self.order.spans.find(first.plus(done)).expect("each character keeps its place");
-                let span = self.order.spans.span(at);
-                let len = (span.len - at.offset).min(entry.len - done);
-                let (part, after) = split_chars(rest, len);
-                if span.deleted {
-                    kept.extend(iter::repeat_n(FORGOTTEN, len as usize));
-                    authors.push(entry.agent);
-                } else {
-                    kept.push_str(part);
-                }
-                rest = after;
-                done += len;
+    /// Appends what an entry inserts after its first `skip` characters, with a placeholder for each deleted
+    /// one. Returns whether there is a placeholder.
+    pub(crate) fn push_undeleted(&self, entry: &Entry, skip: u32, kept: &mut String) -> bool {
+        let Run::Insert { first, .. } = entry.run else { return false };
+        let start = kept.len();
+        let mut rest = self.history.text(entry, skip, entry.len - skip);
+        let mut done = skip;
+        while done < entry.len {
+            let at = self.order.spans.find(first.plus(done)).expect("each character keeps its place");
+            let span = self.order.spans.span(at);
+            let len = (span.len - at.offset).min(entry.len - done);
+            let (part, after) = split_chars(rest, len);
+            if span.deleted {
+                kept.extend(iter::repeat_n(FORGOTTEN, len as usize));
+            } else {
+                kept.push_str(part);
             }
+            rest = after;
+            done += len;
         }
+        kept[start..].contains(FORGOTTEN)
+    }
 
-        authors.sort_unstable();
-        authors.dedup();
-        (kept, authors)
+    /// Returns the operations of these entries, each without what the receiver knows already, and without
+    /// deleted text. The entries must include the deletions.
+    pub(crate) fn operations_without_deleted(&self, entries: Vec<(u32, u32)>) -> Vec<Operation> {
+        let mut operations = Vec::with_capacity(entries.len());
+        for (entry, known) in entries {
+            let entry = &self.history.entries[entry as usize];
+            let mut operation = self.operation(entry, known);
+            if let Change::Insert { text, .. } = &mut operation.change {
+                text.clear();
+                self.push_undeleted(entry, known.saturating_sub(entry.after), text);
+            }
+            operations.push(operation);
+        }
+        operations
     }
 }

@@ -13,10 +13,6 @@ pub(crate) struct Inserted {
 }
 
 impl Inserted {
-    pub(crate) fn as_str(&self) -> &str {
-        &self.text
-    }
-
     /// Returns the number of characters.
     pub(crate) fn len(&self) -> usize {
         self.len

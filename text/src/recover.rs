@@ -48,7 +48,6 @@ impl Text {
         recovery.adopt_sessions();
 
         let mut text = recovery.text;
-        text.sessions.are_saved = true;
         for (name, letter) in doubtful {
             if text.index_of(name).is_none() {
                 text.insert_after(name, &letter)?;

@@ -1,14 +1,13 @@
-//! Saves and loads a text with its whole history.
+//! Saves and loads a text with its history.
 //!
 //! ```text
-//! 'T'  format  CRC-32  length  deflated: replicas, three columns, all text that was ever inserted  sessions
+//! 'T'  format  CRC-32  length  deflated: replicas, three columns, the inserted text  sessions
 //! ```
 //!
-//! The sessions of each replica follow the deflated part, where Synod 0.1.2 and earlier do not look. A file
-//! may lack them.
+//! The sessions of each replica follow the deflated part. A file of 0.1.3 or earlier may lack them.
 //!
-//! Format 2 is for a text with forgotten characters. Its deflated part begins with the hashes of their
-//! authors' changes, which cannot be computed from the rest.
+//! Format 2 is for a text with forgotten characters. Its deflated part begins with the hashes of those
+//! authors' changes that no session vouches for, since they cannot be computed from the rest.
 //!
 //! An edit whose author knew all of the history before it is written by index, such as "three characters at
 //! 17". Loading the text carries it out again. All other edits are written with the names of the characters.
@@ -16,7 +15,8 @@
 //! The history is stored in three columns: a header for each run of edits, the indexes (each as its
 //! difference from the expected one), and the edits by name.
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
+    hash::{BuildHasher, RandomState},
     io::{Read, Write},
 };
 
@@ -37,41 +37,28 @@ const WITHOUT_HASHES: u8 = 1;
 const WITH_HASHES: u8 = 2;
 
 impl Text {
-    /// Serializes the text with its whole history. That includes all deleted text, except what this copy has
-    /// [forgotten](Text::save_without_deleted).
+    /// Serializes the text with its history, but without the content of deleted characters. A copy that
+    /// [loads](Text::load) the file has *forgotten* them. It keeps their ids and places, and so still merges
+    /// with every other copy.
     ///
-    /// The file has the random tags that [`merge`](Text::merge) compares only if this copy has merged, or was
-    /// loaded from a file with tags. Otherwise the same edits give the same bytes.
+    /// The file shows how much was deleted, and where. If this copy got an author's latest changes through
+    /// [`apply`](Text::apply) or from a file without tags, it also has a 64-bit hash of that author's changes,
+    /// against which someone can test guesses of a short secret.
     pub fn save(&self) -> Vec<u8> {
-        self.save_with(self.history.inserted.as_str(), &[])
-    }
-
-    /// Serializes the text without the content of its deleted characters. A copy that [loads](Text::load) the
-    /// file has *forgotten* them. It keeps their ids and places, and so still merges with every other copy.
-    ///
-    /// * A peer that never had those characters gets U+FFFF for each, and their deletion from the same
-    ///   [`since`](Text::since) or [`news_for`](Text::news_for).
-    /// * A reused replica id can go unnoticed among forgotten characters that came through
-    ///   [`apply`](Text::apply), and then costs text: see [`merge`](Text::merge). A new id at each start
-    ///   rules that out.
-    /// * Synod 0.1.2 and earlier refuse the file with [`DecodeError::Newer`].
-    /// * This is no secure erasure. The file has the lengths of deleted text, and a 64-bit hash of each
-    ///   author's changes, against which someone can test guesses of a short secret.
-    pub fn save_without_deleted(&self) -> Vec<u8> {
-        let (inserted, authors) = self.inserted_without_deleted();
-        self.save_with(&inserted, &authors)
-    }
-
-    /// Saves the history with this inserted text, in which the sorted authors `forgetting` have new
-    /// placeholders.
-    fn save_with(&self, inserted: &str, forgetting: &[u32]) -> Vec<u8> {
-        let mut hashes = Vec::new();
-        for (_, agent) in self.order.agents.iter() {
-            if self.hashes.known_from(agent) != Some(0) || forgetting.binary_search(&agent).is_ok() {
-                hashes.extend(self.prefix_hash(agent, self.history.known(agent)));
+        let mut inserted = String::new();
+        let mut forgetting = BTreeSet::new();
+        for entry in &self.history.entries {
+            if self.push_undeleted(entry, 0, &mut inserted) {
+                forgetting.insert(entry.agent);
             }
         }
-        let format = if hashes.is_empty() { WITHOUT_HASHES } else { WITH_HASHES };
+
+        let mut hashes = Vec::new();
+        for agent in &forgetting {
+            hashes.extend(self.hash_unless_tagged(*agent));
+        }
+        hashes.sort_unstable();
+        let format = if forgetting.is_empty() { WITHOUT_HASHES } else { WITH_HASHES };
 
         let mut writer = HistoryWriter::default();
         for entry in &self.history.entries {
@@ -97,25 +84,29 @@ impl Text {
         let deflated = deflate.write_all(&out).and_then(|()| deflate.finish());
         let mut content = deflated.expect("a vector takes all bytes");
 
-        if self.sessions.are_saved || format == WITH_HASHES {
-            for agent in &writer.agents {
-                write_sessions(&mut content, self.sessions.of(*agent));
-            }
-            // The file of an empty text must show too that its copy saves sessions.
-            if writer.agents.is_empty() {
-                write_sessions(&mut content, &[]);
-            }
+        for agent in &writer.agents {
+            write_sessions(&mut content, self.sessions.of(*agent));
         }
         seal(TEXT, format, &content)
     }
 
-    /// Loads a saved text. `replica` is a new number, or that of the copy which saved the text, if it did
-    /// nothing since.
+    /// Loads a saved text, which then edits under a new [id](Text::replica), drawn at random from `replica`.
+    /// The file may be a backup, and `replica` may have made edits since whose ids must not be used again.
     ///
     /// # Errors
-    /// Fails if neither [`save`](Text::save) nor [`save_without_deleted`](Text::save_without_deleted) wrote
-    /// the bytes.
+    /// Fails if [`save`](Text::save) did not write the bytes.
     pub fn load(replica: ProcessId, bytes: &[u8]) -> Result<Text, DecodeError> {
+        // Small ids keep their order, so the result of concurrent edits does not depend on the draw.
+        let drawn = RandomState::new().hash_one(bytes.len()) as u32;
+        Text::resume(ProcessId(replica.0.rotate_left(32) ^ u64::from(drawn)), bytes)
+    }
+
+    /// Loads a saved text, which edits under exactly this id. The file must have every edit that the id ever
+    /// sent. This keeps versions from growing with restarts, and lets a simulation choose its ids.
+    ///
+    /// # Errors
+    /// Fails if [`save`](Text::save) did not write the bytes.
+    pub fn resume(replica: ProcessId, bytes: &[u8]) -> Result<Text, DecodeError> {
         let (format, mut input) = open(TEXT, WITH_HASHES, bytes)?;
         let len = input.number()?;
         // Deflate makes bytes a thousand times smaller at most, so this bounds the memory that few bytes can
@@ -152,7 +143,6 @@ impl Text {
         }
 
         if !after_deflated.0.is_empty() {
-            text.sessions.are_saved = true;
             for process in processes {
                 text.adopt_sessions(process, &read_sessions(&mut after_deflated)?);
             }

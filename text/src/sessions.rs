@@ -36,20 +36,12 @@ pub(crate) struct Sessions {
     is_editing: bool,
     /// The tag that the program has chosen for the next session.
     next_tag: Option<u32>,
-    /// Whether `save` writes the sessions. It does once a merge or a file has brought some, so a program that
-    /// uses neither gets the same file from the same edits.
-    pub(crate) are_saved: bool,
 }
 
 /// A clone begins a session of its own, because the original may be edited too.
 impl Clone for Sessions {
     fn clone(&self) -> Sessions {
-        Sessions {
-            by_agent: self.by_agent.clone(),
-            is_editing: false,
-            next_tag: None,
-            are_saved: self.are_saved,
-        }
+        Sessions { by_agent: self.by_agent.clone(), is_editing: false, next_tag: None }
     }
 }
 
@@ -64,7 +56,7 @@ pub(crate) struct Agreement {
 
 impl Text {
     /// Gives the next edits this tag in place of a random one; see [`merge`](Text::merge). Draw it anew after
-    /// each `new`, `load` or `clone`.
+    /// each `new`, `resume` or `clone`.
     ///
     /// A deterministic simulation needs this, and so does a target on which `RandomState` is not random.
     pub fn begin_session(&mut self, tag: u32) {

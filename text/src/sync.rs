@@ -51,10 +51,11 @@ pub struct News {
 }
 
 /// The hash of an author's first `count` changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct PrefixHash {
     author: ProcessId,
     count: u32,
+    #[serde(with = "synod_vector_clock::json_safe")]
     hash: u64,
 }
 
@@ -75,7 +76,7 @@ impl Text {
     /// that the two copies agree on all the rest.
     ///
     /// That takes a hash and a session's tag for each author. If one copy has
-    /// [forgotten](Text::save_without_deleted) a character that the other has not received yet, it also takes
+    /// [forgotten](Text::save) a character that the other has not received yet, it also takes
     /// the changes of its author that either copy got only through [`apply`](Text::apply).
     pub fn news_for(&self, summary: &Summary) -> News {
         let theirs: BTreeMap<ProcessId, Held> = summary.authors.iter().cloned().collect();
@@ -99,32 +100,32 @@ impl Text {
             let (skipped, hash) = match shared_hash {
                 Some(hash) => (shared, Some(hash)),
                 // The receiver cannot compute the hash of all changes, and needs it for later comparisons.
-                None => (vouched_for, self.prefix_hash(agent, count)),
+                None => (vouched_for, self.hash_unless_tagged(agent)),
             };
             hashes.extend(hash.filter(|hash| hash.count > 0));
             entries.extend(self.history.entries_beyond(agent, skipped).iter().map(|entry| (*entry, skipped)));
         }
         entries.sort_unstable();
-        News { hashes, sessions, operations: self.operations(entries) }
+        News { hashes, sessions, operations: self.operations_without_deleted(entries) }
     }
 
     /// Checks that the sender and this copy have the same changes under the same ids, and then applies the
     /// new ones. Duplicates change nothing.
     ///
     /// Each `Text` value tags its edits at random, and files and news carry the tags. So a reused id is
-    /// noticed even if the edits are equal or [forgotten](Text::save_without_deleted).
+    /// noticed even if the edits are equal or [forgotten](Text::save).
     ///
     /// # What cannot be detected
     /// Changes have no tag in a copy that got them only through [`apply`](Text::apply), or from a file
-    /// [without tags](Text::save). Tags also prove nothing if a process is restored with its memory. A
+    /// of 0.1.3 or earlier. Tags also prove nothing if a process is restored with its memory. A
     /// reused id then goes unnoticed if the lost and the new changes have the same places, and their letters
     /// are equal or forgotten. Deleting the one letter deletes the other too, so **text can be lost**. After
     /// a restore of memory, forgotten text can also hide other differences, and the copies stay different.
     ///
-    /// To rule this out, load the text under a new id at each start, and after each restore of memory.
+    /// To rule this out, [`load`](Text::load) the text at each start, and after each restore of memory.
     ///
     /// # Errors
-    /// [`TextError::ReplicaUsedTwice`], if a copy has continued from an older state, or two share an id. The
+    /// [`TextError::ReplicaUsedTwice`], if a copy has [resumed](Text::resume) an older file, or two share an id. The
     /// text is then unchanged, and [`recover_from`](Text::recover_from) saves the edits of both.
     ///
     /// News for another copy's summary may give any error of [`apply`](Text::apply). The operations before
@@ -167,7 +168,6 @@ impl Text {
             self.execute(operation, edits.as_deref_mut())?;
         }
 
-        self.sessions.are_saved = true;
         for (author, theirs) in &news.sessions {
             self.adopt_sessions(*author, theirs);
         }
@@ -193,7 +193,17 @@ impl Text {
         }
     }
 
-    pub(crate) fn prefix_hash(&self, agent: u32, count: u32) -> Option<PrefixHash> {
+    /// Returns the hash of all of an author's changes, for a copy that cannot compute it. A hash lets its
+    /// reader test guesses of deleted text, so there is none where a session can stand in for it.
+    pub(crate) fn hash_unless_tagged(&self, agent: u32) -> Option<PrefixHash> {
+        let count = self.history.known(agent);
+        if self.sessions.tagged(agent).end == count {
+            return None;
+        }
+        self.prefix_hash(agent, count)
+    }
+
+    fn prefix_hash(&self, agent: u32, count: u32) -> Option<PrefixHash> {
         Some(PrefixHash {
             author: self.order.agents.process(agent),
             count,

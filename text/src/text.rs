@@ -240,10 +240,11 @@ impl Text {
         VersionVector::of(known).expect("any replica has a place in a sparse vector")
     }
 
-    /// Returns the operations that a replica with this version does not have, causes first.
+    /// Returns the operations that a replica with this version does not have, causes first. A character
+    /// that has been deleted comes as U+FFFF, and a later operation of the list deletes it.
     ///
-    /// A version only counts changes, so this cannot notice that a copy was restored from a backup and has
-    /// reused its id. [`news_for`](Text::news_for) does.
+    /// A version only counts changes, so this cannot notice that two copies share an id.
+    /// [`news_for`](Text::news_for) does.
     pub fn since(&self, version: &VersionVector) -> Vec<Operation> {
         let mut news = Vec::new();
         // Both lists have the replicas in the same order.
@@ -258,10 +259,10 @@ impl Text {
             }
         }
         news.sort_unstable();
-        self.operations(news)
+        self.operations_without_deleted(news)
     }
 
-    /// Returns how many characters this copy has inserted and deleted itself.
+    /// Returns how many characters this copy has inserted and deleted under its present id.
     pub fn made(&self) -> u64 {
         self.history.known(self.agent).into()
     }
@@ -283,13 +284,7 @@ impl Text {
     pub fn made_since(&self, known: u64) -> Vec<Operation> {
         let known = u32::try_from(known).unwrap_or(u32::MAX);
         let news = self.history.entries_beyond(self.agent, known);
-        self.operations(news.iter().map(|entry| (*entry, known)))
-    }
-
-    /// Returns the operations of these entries, each without what the receiver knows already.
-    pub(crate) fn operations(&self, entries: impl IntoIterator<Item = (u32, u32)>) -> Vec<Operation> {
-        let operation = |(entry, known)| self.operation(&self.history.entries[entry as usize], known);
-        entries.into_iter().map(operation).collect()
+        news.iter().map(|entry| self.operation(&self.history.entries[*entry as usize], known)).collect()
     }
 
     /// Returns the operation of an entry, without the part that the receiver knows already.

@@ -1,13 +1,10 @@
 //! A file without deleted text is small, and its copy merges with all others.
-use std::io::Read;
-
-use flate2::read::DeflateDecoder;
 use proptest::prelude::*;
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_text::{ProcessId, Text};
 
 use crate::{
-    all, copy_of, forgetful_copy_of, merge_from,
+    all, copy_of, merge_from,
     model::{REPLICAS, Step, Trial, steps},
     sync_from, text_with, untagged_copy_of,
 };
@@ -22,7 +19,7 @@ fn a_note_that_was_rewritten_50_times_is_saved_small() {
         note.delete(0..note.len()).unwrap();
         note.insert(0, &draft).unwrap();
     }
-    let file = note.save_without_deleted();
+    let file = note.save();
     assert!(file.len() < 2_025, "{} bytes", file.len());
     assert_eq!(Text::load(ProcessId(2), &file).unwrap().to_string(), note.to_string());
 }
@@ -37,34 +34,32 @@ fn with_deleted_secret() -> (Text, Text) {
 }
 
 #[test]
-fn the_file_does_not_have_the_deleted_text() {
-    let (text, _) = with_deleted_secret();
-    let has_secret = |file: Vec<u8>| {
-        // The kind, the format, the checksum and the length take seven bytes.
-        let mut content = Vec::new();
-        DeflateDecoder::new(&file[7..]).read_to_end(&mut content).unwrap();
-        content.windows(4).any(|bytes| bytes == b"4711")
+fn neither_a_file_nor_a_message_has_the_deleted_text_or_its_hash() {
+    let written = |secret| {
+        let mut text = Text::new(ProcessId(1));
+        text.begin_session(7);
+        text.insert(0, secret).unwrap();
+        text.delete(4..8).unwrap();
+        let news = text.news_for(&Text::new(ProcessId(2)).summary());
+        (text.save(), news.to_bytes(), all(&text), text.news_for(&copy_of(&text, 2).summary()))
     };
-    assert!(has_secret(text.save()));
-    assert!(!has_secret(text.save_without_deleted()));
-    assert!(!has_secret(forgetful_copy_of(&text, 3).save()));
+    assert_eq!(written("pin 4711"), written("pin 0815"));
 }
 
 #[test]
 fn only_a_file_with_forgotten_text_has_the_new_format() {
     let (text, behind) = with_deleted_secret();
-    assert_eq!((text.save()[1], text.save_without_deleted()[1]), (1, 2));
-    assert_eq!(behind.save_without_deleted(), behind.save());
+    assert_eq!((behind.save()[1], text.save()[1]), (1, 2));
 }
 
 #[test]
 fn placeholders_and_the_real_text_may_come_in_any_order() {
     let (mut text, mut behind) = with_deleted_secret();
-    let mut small = forgetful_copy_of(&text, 3);
+    let mut small = copy_of(&text, 3);
     sync_from(&mut behind, &small);
-    all(&text).iter().for_each(|operation| behind.apply(operation).unwrap());
+    text.made_since(0).iter().for_each(|operation| behind.apply(operation).unwrap());
     all(&small).iter().for_each(|operation| text.apply(operation).unwrap());
-    all(&text).iter().for_each(|operation| small.apply(operation).unwrap());
+    text.made_since(0).iter().for_each(|operation| small.apply(operation).unwrap());
     assert_eq!([text, behind, small].map(|it| it.to_string()), ["pin is gone"; 3]);
 }
 
@@ -75,7 +70,7 @@ fn a_forgotten_typo_does_not_make_the_news_longer() {
     for _ in 0..3 {
         text.insert(0, "ab").unwrap();
         text.delete(1..2).unwrap();
-        text = forgetful_copy_of(&text, 1);
+        text = copy_of(&text, 1);
         let lacking = text.since(&peer.version());
         assert_eq!(merge_from(&mut peer, &text).unwrap().operations(), lacking);
     }
@@ -84,7 +79,7 @@ fn a_forgotten_typo_does_not_make_the_news_longer() {
 #[test]
 fn changes_without_a_session_are_compared_only_once() {
     let (text, behind) = with_deleted_secret();
-    let small = copy_of(&forgetful_copy_of(&text, 3), 4);
+    let small = copy_of(&text, 4);
     // This copy gets placeholders without a hash, and has sessions only for what came before them.
     let mut partly_tagged = behind.clone();
     sync_from(&mut partly_tagged, &small);
@@ -113,7 +108,7 @@ proptest! {
         let mut trial = Trial::after(&[]);
         for (step, (restarting, is_checked)) in steps.iter().zip(choices) {
             if let Some((text, _)) = trial.0.get_mut(restarting) {
-                *text = forgetful_copy_of(text, text.replica().0);
+                *text = copy_of(text, text.replica().0);
             }
             if let Step::Send { from, to } = *step && is_checked {
                 let sender = trial.0[from].0.clone();

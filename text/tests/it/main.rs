@@ -11,23 +11,16 @@ mod saved;
 
 use synod_text::{News, Operation, ProcessId, Summary, Text, TextError, VersionVector};
 
-/// Returns an empty text that has merged once, so that its files have its sessions.
-fn connected(replica: u64) -> Text {
-    let mut text = Text::new(ProcessId(replica));
-    merge_from(&mut text, &Text::new(ProcessId(0))).expect("both are empty");
-    text
-}
-
 /// Returns a text into which this replica has written.
 fn text_with(replica: u64, content: &str) -> Text {
-    let mut text = connected(replica);
+    let mut text = Text::new(ProcessId(replica));
     text.insert(0, content).expect("an empty text");
     text
 }
 
-/// Saves the text, and loads it as this replica.
+/// Saves the text, and resumes it as this replica.
 fn copy_of(text: &Text, replica: u64) -> Text {
-    Text::load(ProcessId(replica), &text.save()).expect("it was just saved")
+    Text::resume(ProcessId(replica), &text.save()).expect("it was just saved")
 }
 
 /// Applies the operations of the other text that this one lacks.
@@ -40,11 +33,6 @@ fn untagged_copy_of(text: &Text, replica: u64) -> Text {
     let mut copy = Text::new(ProcessId(replica));
     sync_from(&mut copy, text);
     copy
-}
-
-/// Saves the text without what was deleted, and loads it as this replica.
-fn forgetful_copy_of(text: &Text, replica: u64) -> Text {
-    Text::load(ProcessId(replica), &text.save_without_deleted()).expect("it was just saved")
 }
 
 /// Asks the other text for its news, and merges them. Both messages travel as bytes.

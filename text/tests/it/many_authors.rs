@@ -16,7 +16,7 @@ fn written() -> (Text, Vec<Text>) {
     let mut base = text_with(0, &"lorem ipsum ".repeat(5));
     let file = base.save();
     let write = |author: u64| {
-        let mut copy = Text::load(number(author), &file).expect("it was just saved");
+        let mut copy = Text::resume(number(author), &file).expect("it was just saved");
         for word in 0..10 {
             let index = (author as usize * 7 + word * 23) % copy.len();
             copy.insert(index, "word ").expect("the index is within the text");

@@ -13,7 +13,7 @@ use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_text::{DecodeError, News, ProcessId, Summary, Text, decode, encode};
 
 use crate::{
-    all, copy_of, forgetful_copy_of,
+    all, copy_of,
     model::{Trial, steps},
 };
 
@@ -85,7 +85,6 @@ fn bytes_that_were_cut_short_or_altered_are_an_error() {
         let message = encode(&all(&text));
         any_damage_is_refused(&saved, |bytes| Text::load(ProcessId(9), bytes).is_err());
         any_damage_is_refused(&message, |bytes| decode(bytes).is_err());
-        any_damage_is_refused(&text.save_without_deleted(), |bytes| Text::load(ProcessId(9), bytes).is_err());
         any_damage_is_refused(&text.summary().to_bytes(), |bytes| Summary::from_bytes(bytes).is_err());
         any_damage_is_refused(&text.news_for(&text.summary()).to_bytes(), |bytes| {
             News::from_bytes(bytes).is_err()
@@ -101,7 +100,7 @@ fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
     let mut loaded = 0;
     let mut refused = 0;
     let texts = samples(20);
-    for saved in texts.iter().map(Text::save).chain(texts[..5].iter().map(Text::save_without_deleted)) {
+    for saved in texts.iter().map(Text::save) {
         // The length in front is one or two bytes long.
         let start = HEAD + 1 + usize::from(saved[HEAD] >= 0x80);
         let mut content = Vec::new();
@@ -167,7 +166,7 @@ fn altered_summaries_and_news_with_a_right_checksum_are_refused_or_carried_out()
     let mut merged = 0;
     let mut refused = 0;
     for text in samples(10) {
-        let sender = forgetful_copy_of(&text, 8);
+        let sender = copy_of(&text, 8);
         let mut receiver = Text::new(ProcessId(9));
         let operations = all(&text);
         operations[..operations.len().div_ceil(2)].iter().for_each(|it| receiver.apply(it).unwrap());
@@ -187,7 +186,7 @@ fn altered_summaries_and_news_with_a_right_checksum_are_refused_or_carried_out()
                     Ok(()) => merged += 1,
                     Err(_) => refused += 1,
                 }
-                assert_eq!(forgetful_copy_of(&receiver, 7).to_string(), receiver.to_string());
+                assert_eq!(copy_of(&receiver, 7).to_string(), receiver.to_string());
             }
         }
     }

@@ -1,10 +1,10 @@
-//! A copy continues from an older file under its old id: the next merge notices, and no edit is lost.
+//! A copy continues from an older file. If it has resumed its old id, the next merge notices. No edit is lost.
 use std::collections::BTreeSet;
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_text::{Edit, ProcessId, Text, TextError, Undo};
 
-use crate::{connected, copy_of, forgetful_copy_of, merge_from, sync_from, text_with, untagged_copy_of};
+use crate::{copy_of, merge_from, sync_from, text_with, untagged_copy_of};
 
 const LAPTOP: u64 = 1;
 const PHONE: u64 = 2;
@@ -47,6 +47,19 @@ fn recovered(laptop: &Text, phone: &mut Text) -> String {
 }
 
 #[test]
+fn a_loaded_backup_keeps_every_edit_without_a_merge() {
+    let mut laptop = text_with(LAPTOP, "Pay ");
+    let mut restored = Text::load(ProcessId(LAPTOP), &laptop.save()).unwrap();
+    laptop.insert(4, "900").unwrap();
+    restored.insert(4, "150 or ").unwrap();
+
+    let mut phone = untagged_copy_of(&laptop, PHONE);
+    sync_from(&mut phone, &restored);
+    sync_from(&mut restored, &phone);
+    assert_eq!([phone, restored].map(|text| text.to_string()), ["Pay 150 or 900"; 2]);
+}
+
+#[test]
 fn each_kind_of_difference_is_noticed_and_recovered() {
     let cases = [
         (restored(types(4, "100"), types(4, "250")), "Pay 250100"),
@@ -75,8 +88,8 @@ fn a_difference_is_noticed_when_either_side_has_forgotten_text() {
         let (laptop, mut phone) = restored(with_typo(lost), with_typo(new));
         // An edit that is new to the laptop must not be applied before the difference is found.
         phone.insert(0, "> ").unwrap();
-        let small_laptop = forgetful_copy_of(&laptop, LAPTOP);
-        let mut small_phone = forgetful_copy_of(&phone, PHONE);
+        let small_laptop = copy_of(&laptop, LAPTOP);
+        let mut small_phone = copy_of(&phone, PHONE);
         both_refuse(&small_laptop, &phone);
         both_refuse(&laptop, &small_phone);
         both_refuse(&small_laptop, &small_phone);
@@ -93,7 +106,7 @@ fn new_text_survives_the_deletion_of_the_lost_text() {
         let (laptop, mut phone) = restored(types(4, lost), types(4, " and eggs"));
         phone.delete(4..phone.len()).unwrap();
 
-        for mut phone in [forgetful_copy_of(&phone, PHONE), phone] {
+        for mut phone in [copy_of(&phone, PHONE), phone] {
             both_refuse(&laptop, &phone);
             both_refuse(&copy_of(&laptop, 9), &phone);
             assert_eq!(recovered(&laptop, &mut phone), "Pay  and eggs");
@@ -105,7 +118,7 @@ fn new_text_survives_the_deletion_of_the_lost_text() {
 fn lost_text_survives_the_deletion_of_the_new_text() {
     let (mut laptop, mut phone) = restored(types(4, ", tea"), types(4, " and eggs"));
     laptop.delete(4..laptop.len()).unwrap();
-    let laptop = forgetful_copy_of(&laptop, LAPTOP);
+    let laptop = copy_of(&laptop, LAPTOP);
 
     both_refuse(&laptop, &phone);
     assert_eq!(recovered(&laptop, &mut phone), "Pay , tea");
@@ -118,7 +131,7 @@ fn without_sessions_a_letter_in_doubt_stays() {
         phone.delete(4..phone.len()).unwrap();
         let phone = untagged_copy_of(&phone, 5);
 
-        for mut phone in [forgetful_copy_of(&phone, PHONE), phone] {
+        for mut phone in [copy_of(&phone, PHONE), phone] {
             assert_eq!(recovered(&phone, &mut copy_of(&laptop, 9)), "Pay  and eggs");
             assert_eq!(recovered(&laptop, &mut phone), "Pay  and eggs");
         }
@@ -130,7 +143,7 @@ fn without_sessions_a_letter_in_doubt_stays() {
 fn without_sessions_forgotten_letters_can_hide_a_reused_id() {
     let (laptop, mut phone) = restored(types(4, ", tea and bread"), types(4, " and eggs"));
     phone.delete(4..phone.len()).unwrap();
-    let phone = forgetful_copy_of(&untagged_copy_of(&phone, 5), 6);
+    let phone = copy_of(&untagged_copy_of(&phone, 5), 6);
 
     let mut laptop = copy_of(&laptop, 9);
     merge_from(&mut laptop, &phone).unwrap();
@@ -210,7 +223,7 @@ impl Household {
     fn new(seed: u64) -> Household {
         Household {
             random: Xoshiro256PlusPlus::seed_from_u64(seed),
-            devices: (1..=DEVICES as u64).map(connected).collect(),
+            devices: (1..=DEVICES as u64).map(|id| Text::new(ProcessId(id))).collect(),
             alive: BTreeSet::new(),
             next_letter: '一',
             next_id: 100,
@@ -263,26 +276,21 @@ impl Household {
         self.next_id += 1;
         let keeps_id = self.random.random_ratio(3, 4);
         let id = if keeps_id { self.devices[device].replica().0 } else { self.next_id };
-        self.devices[device] = self.saved_and_loaded(device, id);
-    }
-
-    fn saved_and_loaded(&mut self, device: usize, id: u64) -> Text {
-        let text = &self.devices[device];
-        if self.random.random() { forgetful_copy_of(text, id) } else { copy_of(text, id) }
+        self.devices[device] = copy_of(&self.devices[device], id);
     }
 
     /// Restores the first device on the way. Returns one copy with the lost edits, and one with the new ones.
     fn live_through_a_restore(&mut self) -> (Text, Text) {
         self.live(false);
         let id = self.devices[0].replica();
-        let backup = self.saved_and_loaded(0, id.0);
+        let backup = copy_of(&self.devices[0], id.0);
         self.live(false);
-        let mut lost = self.saved_and_loaded(0, 50);
+        let mut lost = copy_of(&self.devices[0], 50);
         self.devices[0] = backup;
         self.reused = Some(id);
         self.live(false);
 
-        let mut new = self.saved_and_loaded(0, 51);
+        let mut new = copy_of(&self.devices[0], 51);
         for device in &self.devices[1..] {
             if merge_from(&mut lost, device).is_err() {
                 merge_from(&mut new, device).unwrap();

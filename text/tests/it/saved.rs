@@ -35,12 +35,13 @@ fn bytes(digits: &str) -> Vec<u8> {
 fn a_text_opens_with_its_history() {
     let text = Text::load(ProcessId(9), &bytes(TEXT)).expect("it was saved");
     assert_eq!(text.to_string(), EXPECTED_TEXT);
-    assert_eq!(encode(&all(&text)), bytes(MESSAGE), "the same operations in the same form");
 
     let mut heard = Text::new(ProcessId(9));
     let operations = decode(&bytes(MESSAGE)).expect("it was sent");
+    assert_eq!(encode(&operations), bytes(MESSAGE), "the same operations in the same form");
     operations.iter().for_each(|operation| heard.apply(operation).expect("causes came first"));
-    assert_eq!(heard.to_string(), EXPECTED_TEXT);
+    assert_eq!((heard.to_string(), all(&heard)), (EXPECTED_TEXT.into(), all(&text)));
+    heard.merge(&text.news_for(&heard.summary())).expect("the hashes of the deleted text are equal too");
     assert_eq!(copy_of(&heard, 8).to_string(), EXPECTED_TEXT);
 }
 
@@ -65,17 +66,13 @@ fn a_text_opens_with_its_sessions() {
 }
 
 #[test]
-fn the_same_edits_give_the_same_file_without_a_merge_or_with_chosen_tags() {
-    let file = |tag: Option<u32>| {
+fn the_same_edits_give_the_same_file_with_a_chosen_tag() {
+    let file = |tag: u32| {
         let mut text = Text::new(ProcessId(1));
-        if let Some(tag) = tag {
-            text.begin_session(tag);
-            text.merge(&text.news_for(&text.summary())).expect("it agrees with itself");
-        }
+        text.begin_session(tag);
         text.insert(0, "Pay").expect("the index is valid");
         text.save()
     };
-    assert_eq!(file(None), file(None));
-    assert_eq!(file(Some(7)), file(Some(7)));
-    assert_ne!(file(Some(7)), file(Some(8)));
+    assert_eq!(file(7), file(7));
+    assert_ne!(file(7), file(8));
 }
