@@ -14,6 +14,7 @@ use crate::{
 
 /// Votes, topics with their tags, a title, a text, and folders.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 pub struct Board {
     votes: PnCounter,
     topics: Causal<ObservedRemoveMap<u8, AddWinsSet<u8>>>,
@@ -21,7 +22,7 @@ pub struct Board {
     text: Fugue<char>,
     folders: MovableTree<u8, ()>,
 }
-lattice!(Board { votes, topics, title, text, folders });
+lattice!(saved Board { votes, topics, title, text, folders });
 
 /// A user's edit of the board.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -3,10 +3,11 @@
 //! A dot identifies an update by its replica and a counter. A dot store tags each piece of data with the dot
 //! of the update that added it. A causal context is the set of dots that a replica has seen. So a dot that is
 //! in the context but not in the store was removed.
-use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, ProcessId};
 
-use crate::{CausalContext, CrdtError, DocumentVersion, DotStore, Lattice, version::Runs};
+use crate::{CausalContext, CrdtError, DocumentVersion, DotStore, Lattice, loaded::Loaded, version::Runs};
+
+mod stored;
 
 /// The maximum number of one replica's new dots that `new_part_of` enumerates. A state that is further ahead
 /// is treated as entirely new.
@@ -31,45 +32,11 @@ const MAX_LISTED: u64 = 1 << 16;
 /// assert!(at_anna.read().contains(&"milk"));
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-///
-/// **A reused ID is not always detected.** [`receive`](Lattice::receive) notices it if the other state has a
-/// later dot of this replica, or different data under one dot. If one of the two updates has been removed or
-/// replaced, there is nothing to compare, and the other one is removed too. Two updates with equal data, such
-/// as two votes, count as one. This holds for every store: sets, flags, registers, counters, sequences and
-/// maps.
-///
-/// Deserializing fails if the input has [data in a field that the store lacks](crate::deserialize_strictly).
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(try_from = "Written<S>", bound(deserialize = "S: DotStore + Deserialize<'de>"))]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Causal<S> {
     store: S,
     context: CausalContext,
-}
-
-/// A deserialized [`Causal`] that has not been checked yet.
-#[derive(Deserialize)]
-#[serde(bound = "S: Deserialize<'de>")]
-struct Written<S> {
-    /// The context has the dots of an unknown field too, so skipping that field would remove its data.
-    #[serde(deserialize_with = "crate::deserialize_strictly")]
-    store: S,
-    context: CausalContext,
-}
-
-/// Refuses a state whose context lacks the dot of an element: the next update would get that dot, and take
-/// the element's place.
-impl<S: DotStore> TryFrom<Written<S>> for Causal<S> {
-    type Error = &'static str;
-
-    fn try_from(Written { mut store, context }: Written<S>) -> Result<Self, Self::Error> {
-        if !store.dots().into_iter().all(|dot| context.contains(dot)) {
-            return Err("the state has an element that its context does not know: it was altered");
-        }
-        // Joining an empty store changes nothing, but builds the indexes of large maps. Otherwise the first
-        // message would pay for that.
-        store.join(&context, &S::default(), &CausalContext::default());
-        Ok(Causal { store, context })
-    }
+    loaded: Loaded,
 }
 
 impl<S: DotStore> Causal<S> {
@@ -78,7 +45,7 @@ impl<S: DotStore> Causal<S> {
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn delta(store: S, replaces: impl IntoIterator<Item = Dot>) -> Causal<S> {
         let context = store.dots().into_iter().chain(replaces).collect();
-        Causal { store, context }
+        Causal { store, context, loaded: Loaded::default() }
     }
 
     /// Returns the data, for queries. Its operations only return deltas: to apply one, call it inside
@@ -97,8 +64,9 @@ impl<S: DotStore> Causal<S> {
     /// dot for what it adds.
     ///
     /// # Errors
-    /// [`ClockError::Exhausted`]; [`ClockError::UsedTwice`], if `change` adds two things under the one dot,
-    /// which would undo each other: [`update_all`](Causal::update_all) has a dot for each.
+    /// [`CrdtError::Restored`]; [`ClockError::Exhausted`]; [`ClockError::UsedTwice`], if `change` adds two
+    /// things under the one dot, which would undo each other: [`update_all`](Causal::update_all) has a dot
+    /// for each.
     pub fn update(
         &mut self,
         replica: ProcessId,
@@ -119,6 +87,7 @@ impl<S: DotStore> Causal<S> {
         replica: ProcessId,
         change: impl FnOnce(&S, Dot) -> Causal<S>,
     ) -> Result<Causal<S>, CrdtError> {
+        self.loaded.check(replica)?;
         let dot = self.context.next(replica)?;
         Ok(self.checked(change(&self.store, dot), dot)?)
     }
@@ -143,6 +112,7 @@ impl<S: DotStore> Causal<S> {
         items: impl IntoIterator<Item = T>,
         mut change: impl FnMut(&S, T, Dot) -> Causal<S>,
     ) -> Result<Causal<S>, CrdtError> {
+        self.loaded.check(replica)?;
         let mut all = Causal::default();
         let mut latest = self.context.latest_by(replica);
         for item in items {
@@ -230,14 +200,19 @@ impl<S: DotStore> Causal<S> {
 
     /// Turns the delta of a store into that of an outer store which contains it.
     pub(crate) fn within<T: DotStore>(self, outer: impl FnOnce(S) -> T) -> Causal<T> {
-        Causal { store: outer(self.store), context: self.context }
+        Causal { store: outer(self.store), context: self.context, loaded: self.loaded }
     }
 }
 
 impl<S: DotStore> Lattice for Causal<S> {
     fn join(&mut self, other: &Self) {
+        self.loaded.join(&other.loaded, |author| other.latest_by(author) > self.context.latest_by(author));
         self.store.join(&self.context, &other.store, &other.context);
         self.context.join(&other.context);
+    }
+
+    fn resume(&mut self, replica: ProcessId) {
+        self.loaded.resume(replica);
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {
@@ -275,7 +250,8 @@ impl<S: DotStore> Lattice for Causal<S> {
         });
         let is_removed = |dot: &Dot| other.context.contains(*dot) && !other.store.has(*dot);
         let removed = self.store.dots().into_iter().filter(is_removed);
-        Causal { store, context: unseen.filter(|dot| !self.context.contains(*dot)).chain(removed).collect() }
+        let context = unseen.filter(|dot| !self.context.contains(*dot)).chain(removed).collect();
+        Causal { store, context, loaded: Loaded::default() }
     }
 
     fn document_version(&self) -> DocumentVersion {

@@ -83,23 +83,25 @@ macro_rules! dot_store {
 /// struct whose other fields are empty. [`new_part_of`](crate::Lattice::new_part_of) and
 /// [`delta_since`](crate::Lattice::delta_since) ask each field, so their deltas are small too.
 ///
-/// Serde drops a field that an older program does not know. Read the struct with
-/// [`deserialize_strictly`](crate::deserialize_strictly), which refuses such input.
+/// To save or send the struct, derive serde's traits with `#[serde(remote = "Self")]`, and write `saved`.
+/// The macro then implements them, and [refuses the fields of a newer program](crate::deserialize_strictly).
+/// A plain `derive(Deserialize)` would drop those, and does not compile. The `where` of a generic struct must
+/// make its parameters `Serialize + DeserializeOwned`.
 ///
 /// A [`DocumentVersion`](crate::DocumentVersion) calls each field by the name under which serde saves it, so
-/// `#[serde(rename = "…")]` keeps two programs in step. For that, the `where` of a generic struct must make
-/// it `Serialize`. Otherwise, and with serde's `with` or `flatten`, the version has the Rust name of a field.
-/// Never give such a name to another field, or `delta_since` leaves out updates.
+/// `#[serde(rename = "…")]` keeps two programs in step. With serde's `with` or `flatten`, the version has the
+/// Rust name of a field. Never give such a name to another field, or `delta_since` leaves out updates.
 ///
 /// ```
 /// use synod_crdt::{Fugue, Lattice, PnCounter, ProcessId, lattice};
 ///
-/// #[derive(Clone, PartialEq, Eq)]
+/// #[derive(Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+/// #[serde(remote = "Self")]
 /// struct Post {
 ///     text: Fugue<char>,
 ///     likes: PnCounter,
 /// }
-/// lattice!(Post { text, likes });
+/// lattice!(saved Post { text, likes });
 ///
 /// let (anna, ben) = (ProcessId(1), ProcessId(2));
 /// let (mut at_anna, mut at_ben) = (Post::default(), Post::default());
@@ -108,14 +110,84 @@ macro_rules! dot_store {
 /// assert_eq!(at_ben.likes.value(), 1);
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
+///
+/// ```compile_fail,E0080
+/// #[derive(Clone, PartialEq, Eq, serde::Deserialize)]
+/// struct Likes(synod_crdt::PnCounter);
+/// synod_crdt::lattice!(Likes { 0 });
+/// ```
 #[macro_export]
 macro_rules! lattice {
+    (saved $name:ident $(<$($parameter:tt),+>)? { $($field:tt),+ $(,)? } $(where $($bounds:tt)+)?) => {
+        $crate::__lattice!($name $(<$($parameter),+>)? { $($field),+ } $(where $($bounds)+)?);
+
+        const _: () = {
+            use ::core::result::Result;
+            use $crate::__private::serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+            // Each call below goes to the inherent function that `remote = "Self"` has derived.
+            impl $(<$($parameter),+>)? Serialize for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
+                fn serialize<Format: Serializer>(&self, format: Format) -> Result<Format::Ok, Format::Error> {
+                    Self::serialize(self, $crate::__private::Marking::new(format))
+                }
+            }
+            impl $(<$($parameter),+>)? $crate::__private::Derived for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
+                const FIELDS: usize = [$(::core::stringify!($field)),+].len();
+
+                fn read<'de, Format: Deserializer<'de>>(format: Format) -> Result<Self, Format::Error> {
+                    Self::deserialize(format)
+                }
+            }
+            impl<'de $($(, $parameter)+)?> Deserialize<'de> for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
+                fn deserialize<Format: Deserializer<'de>>(format: Format) -> Result<Self, Format::Error> {
+                    $crate::__private::read_derived(format)
+                }
+            }
+        };
+    };
+    ($name:ident { $($field:tt),+ $(,)? }) => {
+        $crate::__lattice!($name { $($field),+ });
+
+        const _: () = {
+            #[allow(unused_imports, reason = "a struct that serde can read takes the inherent constant")]
+            use $crate::__private::NotRead as _;
+            ::core::assert!(
+                !$crate::__private::Type::<$name>::IS_READ,
+                "an older program would drop a new field: add `#[serde(remote = \"Self\")]`, and write `lattice!(saved …)`"
+            );
+        };
+    };
+    ($name:ident <$($parameter:tt),+> { $($field:tt),+ $(,)? } $(where $($bounds:tt)+)?) => {
+        $crate::__lattice!($name <$($parameter),+> { $($field),+ } $(where $($bounds)+)?);
+
+        // A constant cannot ask about a generic struct, so this conflicts with a derived `Deserialize`.
+        impl<'de, $($parameter),+> $crate::__private::serde::Deserialize<'de> for $name<$($parameter),+>
+        where
+            &'de Self: $crate::__private::serde::Deserializer<'de>,
+            $($($bounds)+)?
+        {
+            fn deserialize<Format: $crate::__private::serde::Deserializer<'de>>(
+                _: Format,
+            ) -> ::core::result::Result<Self, Format::Error> {
+                ::core::unreachable!("the struct is no deserializer")
+            }
+        }
+    };
+}
+
+/// Implements `Lattice` and `Default` for each form of [`lattice!`].
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __lattice {
     ($name:ident $(<$($parameter:tt),+>)? { $($field:tt),+ $(,)? } $(where $($bounds:tt)+)?) => {
         $crate::__default_by_fields!($name $(<$($parameter),+>)? { $($field),+ } $(where $($bounds)+)?);
 
         impl $(<$($parameter),+>)? $crate::Lattice for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
             fn join(&mut self, other: &Self) {
                 $($crate::Lattice::join(&mut self.$field, &other.$field);)+
+            }
+            fn resume(&mut self, replica: $crate::ProcessId) {
+                $($crate::Lattice::resume(&mut self.$field, replica);)+
             }
             /// Returns the sum over all fields, which grows with each of them.
             fn latest_by(&self, replica: $crate::ProcessId) -> u64 {
@@ -180,9 +252,46 @@ macro_rules! __default_by_fields {
 #[doc(hidden)]
 pub mod __private {
     pub use alloc::vec::Vec;
+    use core::marker::PhantomData;
 
-    pub use crate::saved_names::Struct;
-    use crate::{Dot, DotStore};
+    pub use serde;
+    use serde::{Deserialize, Deserializer, Serialize};
+
+    use crate::{Dot, DotStore, marks::Unmarking};
+    pub use crate::{marks::Marking, saved_names::Struct};
+
+    /// Tells whether serde can read `T`: the inherent constant hides that of [`NotRead`] only if it can.
+    #[derive(Debug)]
+    pub struct Type<T>(PhantomData<T>);
+
+    impl<'de, T: Deserialize<'de>> Type<T> {
+        pub const IS_READ: bool = true;
+    }
+
+    pub trait NotRead {
+        const IS_READ: bool = false;
+    }
+
+    impl<T> NotRead for Type<T> {}
+
+    /// A struct with the reader that serde has derived for it.
+    pub trait Derived: Serialize + Sized {
+        const FIELDS: usize;
+
+        fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error>;
+    }
+
+    pub fn read_derived<'de, T: Derived, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
+        #[derive(Serialize, Deserialize)]
+        #[serde(transparent, bound = "")]
+        struct Unchecked<T: Derived>(#[serde(deserialize_with = "read")] T);
+
+        fn read<'de, T: Derived, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
+            T::read(Unmarking::new(deserializer, T::FIELDS))
+        }
+
+        crate::deserialize_strictly(deserializer).map(|Unchecked(value)| value)
+    }
 
     /// Appends the other lists to the first, so that a struct with one field copies nothing.
     pub fn concat<const FIELDS: usize>(lists: [Vec<Dot>; FIELDS]) -> Vec<Dot> {

@@ -2,24 +2,38 @@
 //!
 //! An update changes the local counter, and returns a delta for the other replicas to join.
 use serde::{Deserialize, Serialize};
-use synod_vector_clock::{ClockError, Dot, ProcessId, VersionVector};
+use synod_vector_clock::{ClockError, Dot, ProcessId, VersionVector, json_safe};
 
-use crate::{CrdtError, DocumentVersion, Lattice};
+use crate::{CrdtError, DocumentVersion, Lattice, loaded::Loaded};
 
 /// A counter that only grows.
-///
-/// **A reused ID is not always detected.** [`receive`](Lattice::receive) notices it only while the other
-/// state has a higher count of this replica. Once the restored copy has counted as far, the two counts are
-/// joined by their maximum, and increments are lost.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(from = "Written")]
 pub struct GCounter {
+    #[serde(with = "json_safe")]
     counts: VersionVector,
+    #[serde(skip)]
+    loaded: Loaded,
+}
+
+#[derive(Deserialize)]
+#[serde(rename = "GCounter")]
+struct Written {
+    #[serde(with = "json_safe")]
+    counts: VersionVector,
+}
+
+impl From<Written> for GCounter {
+    fn from(Written { counts }: Written) -> GCounter {
+        GCounter { loaded: Loaded::of(&counts), counts }
+    }
 }
 
 impl GCounter {
     /// # Errors
-    /// [`ClockError::Exhausted`], if the replica's count would overflow.
+    /// [`ClockError::Exhausted`], if the replica's count would overflow; [`CrdtError::Restored`]
     pub fn increment(&mut self, replica: ProcessId, by: u64) -> Result<GCounter, CrdtError> {
+        self.loaded.check(replica)?;
         let counter = self.counts.get(replica).checked_add(by).ok_or(ClockError::Exhausted)?;
         let mut delta = GCounter::default();
         delta.counts.insert_up_to(Dot { process: replica, counter })?;
@@ -35,25 +49,27 @@ impl GCounter {
 
 impl Lattice for GCounter {
     fn join(&mut self, other: &Self) {
+        self.loaded.join(&other.loaded, |author| other.counts.get(author) > self.counts.get(author));
         self.counts.join(&other.counts);
+    }
+    fn resume(&mut self, replica: ProcessId) {
+        self.loaded.resume(replica);
     }
     fn latest_by(&self, replica: ProcessId) -> u64 {
         self.counts.get(replica)
     }
     fn new_part_of(&self, other: &Self) -> Self {
-        GCounter { counts: self.counts.new_part_of(&other.counts) }
+        GCounter { counts: self.counts.new_part_of(&other.counts), ..Self::default() }
     }
     fn document_version(&self) -> DocumentVersion {
         self.counts.document_version()
     }
     fn delta_since(&self, version: &DocumentVersion) -> Self {
-        GCounter { counts: self.counts.delta_since(version) }
+        GCounter { counts: self.counts.delta_since(version), ..Self::default() }
     }
 }
 
 /// A counter that goes up and down, made of two grow-only counters.
-///
-/// **A reused ID is not always detected,** as in a [`GCounter`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PnCounter {
     up: GCounter,
@@ -62,8 +78,12 @@ pub struct PnCounter {
 
 impl PnCounter {
     /// # Errors
-    /// [`ClockError::Exhausted`]
+    /// [`ClockError::Exhausted`], [`CrdtError::Restored`]
     pub fn add(&mut self, replica: ProcessId, by: i64) -> Result<PnCounter, CrdtError> {
+        // An old ID may so far have counted only in the other direction.
+        self.up.loaded.check(replica)?;
+        self.down.loaded.check(replica)?;
+
         let mut delta = PnCounter::default();
         if by >= 0 {
             delta.up = self.up.increment(replica, by.unsigned_abs())?;
@@ -84,6 +104,10 @@ impl Lattice for PnCounter {
     fn join(&mut self, other: &Self) {
         self.up.join(&other.up);
         self.down.join(&other.down);
+    }
+    fn resume(&mut self, replica: ProcessId) {
+        self.up.resume(replica);
+        self.down.resume(replica);
     }
     /// The sum of both counters is not the number of an update, but it grows with either of them.
     fn latest_by(&self, replica: ProcessId) -> u64 {

@@ -31,7 +31,7 @@ use crate::{Causal, CausalContext, DotFun, DotStore, MapValue, PnCounter};
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct DotCounter(DotFun<i64>);
+pub struct DotCounter(#[serde(with = "synod_vector_clock::json_safe")] DotFun<i64>);
 
 impl MapValue for PnCounter {
     type Store = DotCounter;

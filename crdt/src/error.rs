@@ -1,7 +1,7 @@
 //! The errors of updates. A failed update leaves the state unchanged.
 use core::fmt;
 
-use synod_vector_clock::ClockError;
+use synod_vector_clock::{ClockError, ProcessId};
 
 /// The reason why an update was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,6 +15,11 @@ pub enum CrdtError {
     },
     /// The update cannot get a unique dot or timestamp.
     Clock(ClockError),
+    /// The copy was loaded, and this ID may have made updates that it lacks.
+    Restored {
+        /// The ID under which the update was tried.
+        replica: ProcessId,
+    },
 }
 
 impl fmt::Display for CrdtError {
@@ -24,6 +29,11 @@ impl fmt::Display for CrdtError {
                 write!(f, "index {index} is out of range for a sequence of length {len}")
             }
             CrdtError::Clock(error) => error.fmt(f),
+            CrdtError::Restored { replica } => write!(
+                f,
+                "this copy was loaded, and may lack updates of {replica}. Draw a new 64-bit ID at each start, \
+                 or call `resume` if the copy has every update that {replica} ever sent"
+            ),
         }
     }
 }

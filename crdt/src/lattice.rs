@@ -31,6 +31,11 @@ pub trait Lattice: Clone + Default + Eq {
     /// record who made its updates.
     fn latest_by(&self, replica: ProcessId) -> u64;
 
+    /// Lets a loaded copy make updates under an old ID, which otherwise fail with [`CrdtError::Restored`].
+    /// The copy must have every update that this ID ever sent. A type that contains other CRDTs must pass
+    /// this call on to them.
+    fn resume(&mut self, _replica: ProcessId) {}
+
     /// Looks for a dot that names different updates here and in `other`, if the two states still show one.
     /// The default finds none.
     fn used_twice(&self, _other: &Self) -> Option<Dot> {
@@ -50,14 +55,14 @@ pub trait Lattice: Clone + Default + Eq {
     /// Joins a state from another replica. `own` is the ID of this replica.
     ///
     /// # Errors
-    /// [`ClockError::UsedTwice`], if two replicas use the same ID, or one was restored from an older file.
+    /// [`ClockError::UsedTwice`], if two replicas use the same ID, or one has resumed an older file.
     /// There are two symptoms: `other` has later updates by `own` than this replica made, or a dot names two
     /// different updates. The state is then unchanged. One of the two replicas must continue under a new ID,
     /// and repeat the updates that the other lacks.
     ///
     /// The second symptom does not show in counters, or if one of the two updates has been removed or
-    /// replaced; each type has the details. Updates are then lost, so IDs must be unique: the README explains
-    /// how to choose them.
+    /// replaced. Two updates with equal data count as one, and [`delta_since`](Lattice::delta_since) leaves
+    /// out each update whose ID the peer knows. Updates are then lost, so draw a new ID at each start.
     ///
     /// A value that [its format has changed](crate#sending-your-own-types), as JSON does with `Some(None)`,
     /// also gives the second symptom.
@@ -100,12 +105,8 @@ pub trait Lattice: Clone + Default + Eq {
     /// # Ok::<(), synod_crdt::CrdtError>(())
     /// ```
     ///
-    /// The default returns the whole state. So do `BTreeSet` and [`TwoPhaseSet`](crate::TwoPhaseSet), which
-    /// do not number their updates.
-    ///
-    /// **A reused ID may go unnoticed.** The delta leaves out each update whose ID the peer knows, so
-    /// [`receive`](Lattice::receive) cannot compare the two updates of that ID. Draw a new replica ID at each
-    /// start.
+    /// The default returns the whole state. So do `BTreeSet`, [`TwoPhaseSet`](crate::TwoPhaseSet) and
+    /// [`LastWriterWins`](crate::LastWriterWins), which do not number their updates.
     fn delta_since(&self, _version: &DocumentVersion) -> Self {
         self.clone()
     }

@@ -147,7 +147,7 @@ pub enum Law {
     /// [`Lattice::new_part_of`], [`Lattice::delta_since`] and [`Document::news_in`] leave out only what the
     /// receiver has.
     News,
-    /// A saved state or delta reads back equal.
+    /// A saved state or delta reads back equal, and a [resumed](Lattice::resume) state takes updates.
     Saving,
     /// [`Lattice::receive`] joins each state and delta, as long as no replica ID is reused. It relies on
     /// [`Lattice::latest_by`] and [`Lattice::used_twice`].
@@ -289,6 +289,18 @@ impl<T: Lattice + Debug, C> Subject<'_, T, C> {
 
         let sent = joined(before, &self.reloaded(("the delta", delta))?);
         require(Law::Saving, &sent, after, format_args!("before ⊔ the reloaded delta = after"))
+    }
+
+    /// Checks that a replica can go on after a restart.
+    fn check_resume(&self, state: Named<'_, T>, own: ProcessId, change: &C) -> Result<(), BrokenLaw> {
+        let mut resumed = self.reloaded(state)?;
+        resumed.resume(own);
+        if let Err(CrdtError::Restored { .. }) = (self.update)(&mut resumed, own, change) {
+            let details =
+                format!("{} cannot go on after it is reloaded: pass `resume` on to each field", state.0);
+            return Err(BrokenLaw::new(Law::Saving, details));
+        }
+        Ok(())
     }
 
     /// Checks that `prepare` returns a delta that leads to `after`.

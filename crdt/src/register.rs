@@ -1,15 +1,15 @@
 //! Registers, which differ in how they resolve concurrent writes.
+use alloc::vec::Vec;
 use core::hash::{Hash, Hasher};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, Timestamp};
 
 use crate::{
-    Causal, CrdtError, DocumentVersion, DotFun, DotStore, Lattice, dot_store,
+    Causal, CrdtError, DotFun, DotStore, Lattice, dot_store,
     dotted::{compares_its_values, is_itself, is_same},
     lattice::dot_of,
     map::MapValue,
-    version::Runs,
 };
 
 /// A register in which the write with the highest timestamp wins. The others are lost.
@@ -31,11 +31,10 @@ use crate::{
 /// assert_eq!(at_ben.get(), Some(&"Tuesday"));
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-///
-/// **A reused ID is detected only if two different writes have the same stamp,** and neither has been
-/// replaced. Otherwise the two copies act like two replicas, and the higher stamp wins.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(bound(deserialize = "V: Serialize + Deserialize<'de>"))]
 pub struct LastWriterWins<V> {
+    #[serde(default, deserialize_with = "crate::deserialize_strictly")]
     written: Option<(LamportStamp, V)>,
 }
 
@@ -134,13 +133,6 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
     fn new_part_of(&self, other: &Self) -> Self {
         if self.loses_to(other) { other.clone() } else { Self::default() }
     }
-    fn document_version(&self) -> DocumentVersion {
-        DocumentVersion::of_seen(Runs::of_dots(self.stamp().map(dot_of)))
-    }
-    fn delta_since(&self, version: &DocumentVersion) -> Self {
-        let is_known = self.stamp().is_some_and(|stamp| version.seen.contains(dot_of(stamp)));
-        if is_known { Self::default() } else { self.clone() }
-    }
 }
 
 /// The form that [`LastWriterWins`] takes as the value of a map, or as a field of a [struct with
@@ -158,9 +150,24 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct LastWrite<V>(DotFun<LastWriterWins<V>>);
+#[serde(bound(deserialize = "V: Deserialize<'de>"))]
+pub struct LastWrite<V>(#[serde(deserialize_with = "read_writes")] DotFun<LastWriterWins<V>>);
 compares_its_values!(LastWrite);
 dot_store!(LastWrite<V> { 0 } where V: Clone + PartialOrd);
+
+/// The enclosing [`Causal`] looks for unknown fields, so each write need not do that again.
+fn read_writes<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<DotFun<LastWriterWins<V>>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(rename = "LastWriterWins")]
+    struct Write<V> {
+        written: Option<(LamportStamp, V)>,
+    }
+
+    let writes = Vec::<(Dot, Write<V>)>::deserialize(deserializer)?;
+    Ok(DotFun::of_all(writes.into_iter().map(|(dot, Write { written })| (dot, LastWriterWins { written }))))
+}
 
 impl<V: Clone + PartialOrd> MapValue for LastWriterWins<V> {
     type Store = LastWrite<V>;

@@ -12,11 +12,13 @@
 //!
 //! `intervals.rs` is the anti-entropy of Almeida, Shoker, Baquero, *Delta State Replicated Data Types*, 2018;
 //! whole states are the case in which no deltas are kept. `operations.rs` delivers updates in causal order.
-use alloc::{format, string::String, vec::Vec};
+use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
 use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Caller, Data, Durable, Effects, Message, Node, NodeId, Stable, macros::Event};
+use synod_protocol::{
+    Caller, ClientId, Data, Durable, Effects, Message, Node, NodeId, Stable, macros::Event,
+};
 use synod_vector_clock::{CausalMessage, ProcessId, VersionVector};
 
 use crate::{CrdtError, Lattice};
@@ -122,7 +124,7 @@ impl Config {
 
 /// Part of a document, or all of it, with the updates that are in it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(bound(deserialize = "T: Deserialize<'de>"))]
+#[serde(bound(deserialize = "T: Serialize + Deserialize<'de>"))]
 pub struct Known<T> {
     /// For each replica, the number of its latest update that is included.
     pub updates: VersionVector,
@@ -141,6 +143,7 @@ impl<T: Lattice> Known<T> {
 
 /// The durable state of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound(deserialize = "T: Serialize + Deserialize<'de>"))]
 pub struct Persistent<T> {
     /// The whole document, with the updates that are in it.
     pub known: Known<T>,
@@ -149,10 +152,23 @@ pub struct Persistent<T> {
     /// Updates that some member may lack, in the order in which they were delivered: each after its causes.
     /// Only with [`Replication::Op`].
     pub log: Vec<CausalMessage<T>>,
+    /// The latest change that each client has made at this replica, so that a retry counts once.
+    #[serde(default)]
+    pub calls: BTreeMap<ClientId, Call>,
+}
+
+/// A client's call, and the update that it became.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Call {
+    /// The number of the call among its client's.
+    pub number: u64,
+    /// The number of the update among the replica's own.
+    pub update: u64,
 }
 
 /// One atomic change of [`Persistent`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound(deserialize = "T: Serialize + Deserialize<'de>"))]
 pub enum Record<T> {
     /// Something new was joined.
     Joined(Known<T>),
@@ -160,6 +176,8 @@ pub enum Record<T> {
     Delivered(Vec<CausalMessage<T>>),
     /// All members have these updates, so the log can drop them.
     Forgotten(VersionVector),
+    /// The next record has the update of this call.
+    Called(ClientId, Call),
 }
 
 impl<T: Document> Durable for Persistent<T> {
@@ -179,13 +197,16 @@ impl<T: Document> Durable for Persistent<T> {
                 }
             }
             Record::Forgotten(stable) => self.log.retain(|update| !stable.contains(update.dot())),
+            Record::Called(client, call) => {
+                self.calls.insert(*client, *call);
+            }
         }
     }
 }
 
 /// A message between replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(bound(deserialize = "T: Deserialize<'de>"))]
+#[serde(bound(deserialize = "T: Serialize + Deserialize<'de>"))]
 pub enum CrdtMessage<T> {
     /// A delta-interval: everything that the sender joined between the version that the receiver has
     /// acknowledged and `up_to`. An empty interval, which ends at the acknowledged version, probes whether an
@@ -293,8 +314,8 @@ pub struct View {
 
 /// A server with a copy of the document.
 ///
-/// **A reused ID is not detected.** A server that starts from an older copy of its disk numbers its updates
-/// again, and the others ignore them as known.
+/// Only the server that has made a change knows its call, so a client must retry it there. The server relies
+/// on its disk: starting from an older copy, it would number its updates again.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica<T: Document> {
     id: NodeId,
@@ -319,14 +340,16 @@ impl<T: Document> Replica<T> {
     /// Applies a client's change locally, and replicates it.
     ///
     /// Spec: DeltaSet!Change
-    fn change(&mut self, change: &T::Change, out: &mut Effects<Self>) -> Result<(), CrdtError> {
+    fn change(&mut self, from: Caller, change: &T::Change, out: &mut Effects<Self>) -> Result<(), CrdtError> {
         let own = process(self.id);
         let dot = self.disk.known.updates.next(own)?;
         // The document itself changes when the record is written.
         let delta = self.disk.known.document.prepare(own, change)?;
+        let called = Record::Called(from.client, Call { number: from.number, update: dot.counter });
 
         match &mut self.exchange {
             Exchange::Intervals(_) => {
+                self.disk.write(called, out);
                 out.note(CrdtEvent::Changed { update: dot.counter });
                 self.join_own(dot, delta, out);
             }
@@ -334,6 +357,7 @@ impl<T: Document> Replica<T> {
                 // This fails if the update's dot is already in use: another replica has the same ID, or this
                 // one has lost its state.
                 let update = operations.buffer.send(own, delta)?;
+                self.disk.write(called, out);
                 out.note(CrdtEvent::Changed { update: dot.counter });
                 self.deliver_own(&update, out);
             }
@@ -394,14 +418,28 @@ impl<T: Document> Node for Replica<T> {
     type Durable = Persistent<T>;
     type View = View;
 
+    const SHARES_SESSIONS: bool = false;
+
     /// Spec: DeltaSet!Restart
-    fn boot(id: NodeId, config: &Config, disk: Persistent<T>, out: &mut Effects<Self>) -> Self {
+    fn boot(id: NodeId, config: &Config, mut disk: Persistent<T>, out: &mut Effects<Self>) -> Self {
+        // No update has left this replica before it was durable.
+        disk.known.document.resume(process(id));
         let exchange = match config.replication {
             Replication::State | Replication::Delta => Exchange::Intervals(Intervals::default()),
             Replication::Op => Exchange::Operations(Operations::new(config, &disk.known.updates)),
         };
+
+        // A crash may keep the record of a call and lose its update, whose number the next change will get.
+        let made = disk.known.updates.get(process(id));
+        let unmade = disk.calls.iter().find(|(_, call)| call.update > made).map(|(client, _)| *client);
+        let mut disk = Stable::recovered(disk);
+        if let Some(client) = unmade {
+            let earlier = Call { number: disk.calls[&client].number.saturating_sub(1), update: 0 };
+            disk.write(Record::Called(client, earlier), out);
+        }
+
         out.set_timer(Timer::Exchange, config.exchange_interval..config.exchange_interval * 2);
-        Replica { id, config: config.clone(), disk: Stable::recovered(disk), exchange }
+        Replica { id, config: config.clone(), disk, exchange }
     }
 
     fn on_message(&mut self, from: NodeId, message: &CrdtMessage<T>, out: &mut Effects<Self>) {
@@ -427,7 +465,16 @@ impl<T: Document> Node for Replica<T> {
             Request::Read => return out.reply(from, Response::Reading(self.disk.known.document.read())),
             Request::Change(change) => change,
         };
-        match self.change(change, out) {
+        match self.disk.calls.get(&from.client) {
+            Some(call) if call.number == from.number && call.update > 0 => {
+                return out.reply(from, Response::Changed);
+            }
+            // The client has made a later call, so it no longer waits for this one, which must not run now.
+            Some(call) if call.number >= from.number => return,
+            _ => {}
+        }
+
+        match self.change(from, change, out) {
             Ok(()) => out.reply(from, Response::Changed),
             Err(why) => out.reply(from, Response::Refused(format!("{why}"))),
         }

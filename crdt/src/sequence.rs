@@ -40,6 +40,7 @@ use crate::{
     CrdtError, DocumentVersion, Lattice,
     dotted::is_same,
     lattice::{dot_of, record_latest},
+    loaded::Loaded,
     version::Runs,
 };
 
@@ -127,19 +128,8 @@ impl Rule for FugueRule {
 /// assert_eq!(at_anna, at_ben);
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-///
-/// **A reused ID is not always detected.** [`receive`](Lattice::receive) notices it if the other state has a
-/// later element of this replica, or another value or place under one ID. If two elements have the same ID
-/// and place and one has been deleted, there is no value to compare, and the other one is deleted too.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(
-    from = "Vec<(ElementId, Element<V>)>",
-    into = "Vec<(ElementId, Element<V>)>",
-    bound(
-        serialize = "V: Clone + Serialize, R: Rule",
-        deserialize = "V: Clone + PartialEq + Deserialize<'de>, R: Rule"
-    )
-)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(into = "Vec<(ElementId, Element<V>)>", bound = "V: Clone + Serialize, R: Rule")]
 pub struct Sequence<V, R> {
     elements: BTreeMap<ElementId, Element<V>>,
     /// The elements sorted by parent and side, for the in-order traversal.
@@ -150,6 +140,7 @@ pub struct Sequence<V, R> {
     /// The time of each replica's latest element.
     latest: VersionVector,
     rule: R,
+    loaded: Loaded,
 }
 
 /// Among the values of elements NaN is equal to NaN, so that a list of numbers is equal to its copy.
@@ -200,6 +191,7 @@ impl<V, R: Default> Default for Sequence<V, R> {
             order: Order::default(),
             latest: VersionVector::new(),
             rule: R::default(),
+            loaded: Loaded::default(),
         }
     }
 }
@@ -208,7 +200,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
     /// Inserts a value before the one at `index`, or at the end.
     ///
     /// # Errors
-    /// [`CrdtError::PastEnd`], [`ClockError::Exhausted`]
+    /// [`CrdtError::PastEnd`], [`CrdtError::Restored`], [`ClockError::Exhausted`]
     pub fn insert(&mut self, replica: ProcessId, index: usize, value: V) -> Result<Self, CrdtError> {
         self.insert_all(replica, index, [value])
     }
@@ -235,6 +227,8 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
         index: usize,
         values: impl IntoIterator<Item = V>,
     ) -> Result<Self, CrdtError> {
+        self.loaded.check(replica)?;
+
         // Find the neighbours: the visible element before `index`, and its successor, which may be a
         // tombstone.
         let mut left = match index.checked_sub(1) {
@@ -388,6 +382,7 @@ impl<V, R> Sequence<V, R> {
 
 impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
     fn join(&mut self, other: &Self) {
+        self.loaded.join(&other.loaded, |author| other.latest.get(author) > self.latest.get(author));
         for (id, theirs) in &other.elements {
             match self.elements.entry(*id) {
                 Entry::Vacant(free) => {
@@ -404,6 +399,10 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
                 Entry::Occupied(_) => {}
             }
         }
+    }
+
+    fn resume(&mut self, replica: ProcessId) {
+        self.loaded.resume(replica);
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {

@@ -12,8 +12,11 @@ use crate::{Causal, DotMap, DotSet, DotStore, Lattice, dot_store};
 /// A set to which a removed element can never be added again. It needs no dots, because elements identify
 /// themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound(deserialize = "E: Serialize + Deserialize<'de>"))]
 pub struct TwoPhaseSet<E: Ord> {
+    #[serde(deserialize_with = "crate::deserialize_strictly")]
     added: BTreeSet<E>,
+    #[serde(deserialize_with = "crate::deserialize_strictly")]
     removed: BTreeSet<E>,
 }
 

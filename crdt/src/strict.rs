@@ -4,13 +4,22 @@
 //! which means "removed", so the reader would erase the field at every replica. The wrapper here passes each
 //! call on to the format, except the call that skips a value. It keeps track of its [`Position`], because an
 //! empty list is no data in a CRDT, but may be data in a value that the CRDT stores.
+//! Where serde drops data without that call, `tally.rs` finds it.
 use alloc::{string::String, vec::Vec};
 use core::fmt;
 
-use serde::de::{
-    Deserialize, DeserializeSeed, Deserializer, EnumAccess, Error, IgnoredAny, MapAccess, SeqAccess,
-    VariantAccess, Visitor,
+use serde::{
+    Serialize,
+    de::{
+        Deserialize, DeserializeSeed, Deserializer, EnumAccess, Error, IgnoredAny, MapAccess, SeqAccess,
+        VariantAccess, Visitor,
+    },
 };
+
+use crate::marks;
+
+mod tally;
+use tally::Tally;
 
 /// Deserializes a CRDT, and refuses it if a field that its type does not know holds data.
 ///
@@ -22,51 +31,45 @@ use serde::de::{
 /// All that is inside an `Option`, a tuple or a collection counts as a stored value, except the values of an
 /// [`ObservedRemoveMap`](crate::ObservedRemoveMap).
 ///
-/// A [`Causal`](crate::Causal) and the messages of a [`Replica`](crate::replica::Replica) are read in this
-/// way. Call this function for any other type, such as a struct made with [`lattice!`](crate::lattice!), or
-/// name it in `#[serde(deserialize_with = "…")]`.
-///
-/// ```
-/// use synod_crdt::{GCounter, deserialize_strictly};
-///
-/// #[derive(Debug, serde::Deserialize)]
-/// struct Post {
-///     likes: GCounter,
-/// }
-/// let read = |json| deserialize_strictly::<Post, _>(&mut serde_json::Deserializer::from_str(json));
-///
-/// assert!(read(r#"{"likes": {"counts": []}, "views": {"counts": []}}"#).is_ok());
-/// assert!(read(r#"{"likes": {"counts": []}, "views": {"counts": [[1, 7]]}}"#).is_err());
-/// ```
+/// Every type of this crate is read in this way, and so are a `saved` [`lattice!`](crate::lattice!) and the
+/// document of a [`Replica`](crate::replica::Replica). For a hand-written [`Lattice`](crate::Lattice) or a
+/// `BTreeSet`, name this function in `#[serde(deserialize_with = "…")]`.
 ///
 /// # Limits
 ///
-/// * A positional format, such as postcard, has no field names. Begin each message with a version there.
-/// * Serde hides the unknown fields of a struct that has a `#[serde(flatten)]` field, and those inside an
-///   untagged or internally tagged enum. Give such a type `#[serde(deny_unknown_fields)]`. A `Causal` inside
-///   such an enum is still checked. A unit variant of an internally tagged enum must never get a field.
-/// * `#[serde(other)]` reads a new variant as another one. Leave it out of stored values.
+/// * A positional format, such as postcard, has no field names. Only a [`Causal`](crate::Causal) and a
+///   `lattice!` struct with named fields notice a new field there, at any depth.
 /// * A `null` is dropped, so a new `Option` must have the default `None`.
-/// * A hand-written [`Lattice`](crate::Lattice) is taken for a struct of CRDTs, so give it
-///   `#[serde(deny_unknown_fields)]`. As a new field, it passes if it is a map with only empty values.
+/// * A hand-written `Lattice` is taken for a struct of CRDTs, so an unknown empty list passes.
 /// * A new field that is a tuple struct is refused even while it is empty.
+/// * An `alias` of a variant is refused inside a flattened, untagged or internally tagged type.
 ///
 /// # Errors
-/// The format's errors, and one that names the unknown field.
-pub fn deserialize_strictly<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+/// The format's errors, and one that names the unknown field or variant.
+pub fn deserialize_strictly<'de, T: Serialize + Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<T, D::Error> {
-    T::deserialize(Strict { inner: deserializer, position: Position::Crdt, last_text: &mut String::new() })
+    let mut tally = Tally::default();
+    let value = T::deserialize(Strict::new(deserializer, &mut tally))?;
+    match tally.lost_in(&value) {
+        Some(name) => Err(would_lose(name)),
+        None => Ok(value),
+    }
 }
 
+fn would_lose<E: Error>(name: &str) -> E {
+    E::custom(format_args!("unknown field `{name}` holds data that this version of the program would lose"))
+}
+
+/// A value that is read by [`deserialize_strictly`].
+#[derive(serde::Deserialize)]
+#[serde(transparent, bound = "T: Serialize + Deserialize<'de>")]
+pub(crate) struct Checked<T>(#[serde(deserialize_with = "deserialize_strictly")] pub(crate) T);
+
 /// Deserializes a list of CRDTs, each as [`deserialize_strictly`] does.
-pub(crate) fn deserialize_each_strictly<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+pub(crate) fn deserialize_each_strictly<'de, T: Serialize + Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Vec<T>, D::Error> {
-    #[derive(serde::Deserialize)]
-    #[serde(transparent, bound = "T: Deserialize<'de>")]
-    struct Checked<T>(#[serde(deserialize_with = "deserialize_strictly")] T);
-
     let list = Vec::<Checked<T>>::deserialize(deserializer)?;
     Ok(list.into_iter().map(|Checked(crdt)| crdt).collect())
 }
@@ -111,40 +114,69 @@ impl Position {
     }
 }
 
+type Name = &'static str;
+
+/// How much the type has said about the value that it asks for.
+#[derive(Clone, Copy, PartialEq)]
+enum Request {
+    /// The type knows these fields or variants, and skips any other field openly.
+    Typed(&'static [Name]),
+    /// The type takes any key, as a struct with a flattened field does.
+    Map,
+    /// Serde buffers the value, and later drops from it what it likes.
+    Any,
+}
+
 /// Wraps a deserializer, or any object that serde hands on while it reads.
 struct Strict<'a, T> {
     inner: T,
     position: Position,
-    /// The latest string in the input. When a value is skipped, that is the name of its field.
-    last_text: &'a mut String,
+    request: Request,
+    tally: &'a mut Tally,
+}
+
+impl<'a, T> Strict<'a, T> {
+    fn new(inner: T, tally: &'a mut Tally) -> Self {
+        Strict { inner, position: Position::Crdt, request: Request::Typed(&[]), tally }
+    }
+}
+
+/// Wraps another object, at the position of a wrapper.
+macro_rules! around {
+    ($inner:expr, $at:ident) => {
+        Strict { inner: $inner, position: $at.position, request: $at.request, tally: $at.tally }
+    };
 }
 
 /// Defines methods that pass the call on. `$inside` gives the position of what they read.
 macro_rules! forward_to_deserializer {
-    ($inside:path: $($method:ident($($argument:ident: $type:ty),*))*) => {$(
+    ($inside:path, $request:expr => $($method:ident($($argument:ident: $type:ty),*))*) => {$(
         fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, D::Error> {
             let position = $inside(self.position);
-            self.inner.$method($($argument,)* Strict { inner: visitor, position, last_text: self.last_text })
+            let visitor = Strict { inner: visitor, position, request: $request, tally: self.tally };
+            self.inner.$method($($argument,)* visitor)
         }
     )*};
 }
-
-type Name = &'static str;
 
 impl<'de, D: Deserializer<'de>> Deserializer<'de> for Strict<'_, D> {
     type Error = D::Error;
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+        if self.tally.is_of_output {
+            return self.deserialize_any(visitor);
+        }
+        if marks::NAMES.contains(&self.tally.last_text.as_str()) {
+            return self.inner.deserialize_ignored_any(visitor);
+        }
+
         let is_empty = if self.position == Position::Crdt {
             EmptyCrdt.deserialize(self.inner).is_ok()
         } else {
             matches!(Option::<IgnoredAny>::deserialize(self.inner), Ok(None))
         };
         if !is_empty {
-            return Err(D::Error::custom(format_args!(
-                "unknown field `{}` holds data that this version of the program would lose",
-                self.last_text
-            )));
+            return Err(would_lose(&self.tally.last_text));
         }
         visitor.visit_unit()
     }
@@ -154,36 +186,39 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Strict<'_, D> {
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(
-        self,
+        mut self,
         name: Name,
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        let position = self.position.in_newtype(name);
-        self.inner
-            .deserialize_newtype_struct(name, Strict { inner: visitor, position, last_text: self.last_text })
+        self.position = self.position.in_newtype(name);
+        self.inner.deserialize_newtype_struct(name, around!(visitor, self))
     }
 
-    forward_to_deserializer! { Position::in_list: deserialize_seq() }
-    forward_to_deserializer! { Position::in_tuple: deserialize_tuple(len: usize) }
-    forward_to_deserializer! { Position::in_struct:
-        deserialize_struct(name: Name, fields: &'static [Name])
+    forward_to_deserializer! { Position::in_list, Request::Typed(&[]) => deserialize_seq() }
+    forward_to_deserializer! { Position::in_tuple, Request::Typed(&[]) => deserialize_tuple(len: usize) }
+    forward_to_deserializer! { Position::in_struct, Request::Map => deserialize_map() }
+    forward_to_deserializer! { Position::in_struct, Request::Any => deserialize_any() deserialize_identifier() }
+    forward_to_deserializer! { Position::in_struct, Request::Typed(&[]) =>
         deserialize_tuple_struct(name: Name, len: usize)
-        deserialize_enum(name: Name, variants: &'static [Name])
     }
-    forward_to_deserializer! { Position::in_other:
-        deserialize_any() deserialize_bool() deserialize_char() deserialize_f32() deserialize_f64()
+    forward_to_deserializer! { Position::in_struct, Request::Typed(names) =>
+        deserialize_struct(name: Name, names: &'static [Name])
+        deserialize_enum(name: Name, names: &'static [Name])
+    }
+    forward_to_deserializer! { Position::in_other, Request::Typed(&[]) =>
+        deserialize_bool() deserialize_char() deserialize_f32() deserialize_f64()
         deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
         deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
         deserialize_str() deserialize_string() deserialize_bytes() deserialize_byte_buf()
-        deserialize_option() deserialize_unit() deserialize_map() deserialize_identifier()
-        deserialize_unit_struct(name: Name)
+        deserialize_option() deserialize_unit() deserialize_unit_struct(name: Name)
     }
 }
 
 macro_rules! forward_values {
-    ($($method:ident($($value:ident: $type:ty)?))*) => {$(
-        fn $method<E: Error>(self $(, $value: $type)?) -> Result<V::Value, E> {
-            self.inner.$method($($value)?)
+    ($($method:ident($type:ty))*) => {$(
+        fn $method<E: Error>(self, value: $type) -> Result<V::Value, E> {
+            self.tally.note_value();
+            self.inner.$method(value)
         }
     )*};
 }
@@ -191,8 +226,7 @@ macro_rules! forward_values {
 macro_rules! forward_texts {
     ($($method:ident($type:ty))*) => {$(
         fn $method<E: Error>(self, text: $type) -> Result<V::Value, E> {
-            self.last_text.clear();
-            self.last_text.push_str(&text);
+            self.tally.note_text(&text, self.request);
             self.inner.$method(text)
         }
     )*};
@@ -201,7 +235,10 @@ macro_rules! forward_texts {
 macro_rules! forward_readers {
     ($($method:ident($reader:ident))*) => {$(
         fn $method<R: $reader<'de>>(self, reader: R) -> Result<V::Value, R::Error> {
-            self.inner.$method(Strict { inner: reader, position: self.position, last_text: self.last_text })
+            if self.position == Position::Value {
+                self.tally.note_value();
+            }
+            self.inner.$method(around!(reader, self))
         }
     )*};
 }
@@ -213,11 +250,18 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Strict<'_, V> {
         self.inner.expecting(f)
     }
 
+    fn visit_none<E: Error>(self) -> Result<V::Value, E> {
+        self.inner.visit_none()
+    }
+    fn visit_unit<E: Error>(self) -> Result<V::Value, E> {
+        self.inner.visit_unit()
+    }
+
     forward_values! {
-        visit_none() visit_unit() visit_bool(v: bool) visit_char(v: char) visit_f32(v: f32) visit_f64(v: f64)
-        visit_i8(v: i8) visit_i16(v: i16) visit_i32(v: i32) visit_i64(v: i64) visit_i128(v: i128)
-        visit_u8(v: u8) visit_u16(v: u16) visit_u32(v: u32) visit_u64(v: u64) visit_u128(v: u128)
-        visit_bytes(v: &[u8]) visit_borrowed_bytes(v: &'de [u8]) visit_byte_buf(v: Vec<u8>)
+        visit_bool(bool) visit_char(char) visit_f32(f32) visit_f64(f64)
+        visit_i8(i8) visit_i16(i16) visit_i32(i32) visit_i64(i64) visit_i128(i128)
+        visit_u8(u8) visit_u16(u16) visit_u32(u32) visit_u64(u64) visit_u128(u128)
+        visit_bytes(&[u8]) visit_borrowed_bytes(&'de [u8]) visit_byte_buf(Vec<u8>)
     }
     forward_texts! { visit_str(&str) visit_borrowed_str(&'de str) visit_string(String) }
     forward_readers! {
@@ -230,11 +274,7 @@ impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Strict<'_, S> {
     type Value = S::Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<S::Value, D::Error> {
-        self.inner.deserialize(Strict {
-            inner: deserializer,
-            position: self.position,
-            last_text: self.last_text,
-        })
+        self.inner.deserialize(around!(deserializer, self))
     }
 }
 
@@ -242,11 +282,11 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Strict<'_, A> {
     type Error = A::Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
-        let mut position = self.position;
-        if position == Position::Key {
-            (position, self.position) = (Position::Value, Position::Crdt);
+        let mut seed = around!(seed, self);
+        if self.position == Position::Key {
+            (seed.position, self.position) = (Position::Value, Position::Crdt);
         }
-        self.inner.next_element_seed(Strict { inner: seed, position, last_text: self.last_text })
+        self.inner.next_element_seed(seed)
     }
     fn size_hint(&self) -> Option<usize> {
         self.inner.size_hint()
@@ -257,12 +297,16 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Strict<'_, A> {
     type Error = A::Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
-        // A format may number its fields, and an earlier string must then not pass for the name.
-        self.last_text.clear();
-        self.inner.next_key_seed(Strict { inner: seed, position: self.position, last_text: self.last_text })
+        self.tally.begin_name();
+        let key = self.inner.next_key_seed(around!(seed, self));
+        self.tally.is_in_name = false;
+        key
     }
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, A::Error> {
-        self.inner.next_value_seed(Strict { inner: seed, position: self.position, last_text: self.last_text })
+        let field = self.tally.begin_field(self.request);
+        let value = self.inner.next_value_seed(around!(seed, self))?;
+        self.tally.end_field(field, self.request);
+        Ok(value)
     }
     fn size_hint(&self) -> Option<usize> {
         self.inner.size_hint()
@@ -274,8 +318,10 @@ impl<'a, 'de, A: EnumAccess<'de>> EnumAccess<'de> for Strict<'a, A> {
     type Variant = Strict<'a, A::Variant>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), A::Error> {
-        let (name, content) = self.inner.variant_seed(seed)?;
-        Ok((name, Strict { inner: content, position: self.position, last_text: self.last_text }))
+        self.tally.begin_name();
+        let (name, content) = self.inner.variant_seed(around!(seed, self))?;
+        self.tally.end_variant(self.request);
+        Ok((name, around!(content, self)))
     }
 }
 
@@ -286,25 +332,18 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Strict<'_, A> {
         self.inner.unit_variant()
     }
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, A::Error> {
-        self.inner.newtype_variant_seed(Strict {
-            inner: seed,
-            position: self.position,
-            last_text: self.last_text,
-        })
+        self.inner.newtype_variant_seed(around!(seed, self))
     }
     fn tuple_variant<V: Visitor<'de>>(self, len: usize, visitor: V) -> Result<V::Value, A::Error> {
-        self.inner
-            .tuple_variant(len, Strict { inner: visitor, position: self.position, last_text: self.last_text })
+        self.inner.tuple_variant(len, around!(visitor, self))
     }
     fn struct_variant<V: Visitor<'de>>(
-        self,
+        mut self,
         fields: &'static [Name],
         visitor: V,
     ) -> Result<V::Value, A::Error> {
-        self.inner.struct_variant(
-            fields,
-            Strict { inner: visitor, position: self.position, last_text: self.last_text },
-        )
+        self.request = Request::Typed(fields);
+        self.inner.struct_variant(fields, around!(visitor, self))
     }
 }
 

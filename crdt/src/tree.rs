@@ -16,12 +16,13 @@ use alloc::{
 };
 use core::{iter, ops::Bound};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
 use crate::{
     CrdtError, DocumentVersion, Lattice,
     lattice::{dot_of, record_latest},
+    loaded::Loaded,
     version::Runs,
 };
 
@@ -49,10 +50,6 @@ pub struct Move<N, L> {
 /// children walks up to the root. If that move is late, the walk is repeated for each later move of the
 /// node's ancestors.
 ///
-/// No move is ever forgotten, so [`receive`](Lattice::receive) detects a reused ID whenever it gets a move
-/// that differs from the local one of that stamp. [`delta_since`](Lattice::delta_since) does not send such a
-/// move.
-///
 /// ```
 /// use synod_crdt::{Lattice, MovableTree, ProcessId};
 ///
@@ -71,14 +68,10 @@ pub struct Move<N, L> {
 /// assert_eq!(at_anna, at_ben);
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(
-    from = "Vec<(LamportStamp, Move<N, L>)>",
     into = "Vec<(LamportStamp, Move<N, L>)>",
-    bound(
-        serialize = "N: Clone + Ord + Serialize, L: Clone + Eq + Serialize",
-        deserialize = "N: Clone + Ord + Deserialize<'de>, L: Clone + Eq + Deserialize<'de>"
-    )
+    bound = "N: Clone + Ord + Serialize, L: Clone + Eq + Serialize"
 )]
 pub struct MovableTree<N: Ord, L> {
     log: BTreeMap<LamportStamp, Move<N, L>>,
@@ -86,6 +79,7 @@ pub struct MovableTree<N: Ord, L> {
     nodes: BTreeMap<N, Node<N>>,
     /// The time of each replica's latest move.
     latest: VersionVector,
+    loaded: Loaded,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,7 +96,12 @@ struct Node<N> {
 
 impl<N: Ord, L> Default for MovableTree<N, L> {
     fn default() -> Self {
-        MovableTree { log: BTreeMap::new(), nodes: BTreeMap::new(), latest: VersionVector::new() }
+        MovableTree {
+            log: BTreeMap::new(),
+            nodes: BTreeMap::new(),
+            latest: VersionVector::new(),
+            loaded: Loaded::default(),
+        }
     }
 }
 
@@ -111,7 +110,7 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
     /// child itself or below it.
     ///
     /// # Errors
-    /// [`ClockError::Exhausted`]
+    /// [`CrdtError::Restored`], [`ClockError::Exhausted`]
     pub fn put(&mut self, replica: ProcessId, child: N, parent: N, label: L) -> Result<Self, CrdtError> {
         let delta = self.moving(replica, Move { child, parent, label })?;
         self.join(&delta);
@@ -120,6 +119,7 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
 
     /// Returns the delta of a move without applying it.
     pub(crate) fn moving(&self, replica: ProcessId, moved: Move<N, L>) -> Result<Self, CrdtError> {
+        self.loaded.check(replica)?;
         let latest = self.log.last_key_value().map_or(0, |(stamp, _)| stamp.time);
         let time = latest.checked_add(1).ok_or(ClockError::Exhausted)?;
         let stamp = LamportStamp { time, process: replica };
@@ -229,6 +229,7 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
 
 impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
     fn join(&mut self, other: &Self) {
+        self.loaded.join(&other.loaded, |author| other.latest.get(author) > self.latest.get(author));
         let news = Vec::from_iter(other.log.iter().filter(|(stamp, _)| !self.log.contains_key(stamp)));
         let Some((first, _)) = news.first() else { return };
 
@@ -251,6 +252,10 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
                 self.decide(stamp);
             }
         }
+    }
+
+    fn resume(&mut self, replica: ProcessId) {
+        self.loaded.resume(replica);
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {
@@ -288,6 +293,18 @@ impl<N: Clone + Ord, L: Clone + Eq> From<Vec<(LamportStamp, Move<N, L>)>> for Mo
             tree.decide(stamp);
         }
         tree
+    }
+}
+
+impl<'de, N, L> Deserialize<'de> for MovableTree<N, L>
+where
+    N: Clone + Ord + Serialize + Deserialize<'de>,
+    L: Clone + Eq + Serialize + Deserialize<'de>,
+{
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let moves: Vec<(LamportStamp, Move<N, L>)> = crate::deserialize_strictly(deserializer)?;
+        let tree = MovableTree::from(moves);
+        Ok(MovableTree { loaded: Loaded::of(&tree.latest), ..tree })
     }
 }
 

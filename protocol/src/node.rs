@@ -165,6 +165,10 @@ pub trait Node: Value + Sized {
     /// them.
     const KEEP_ALIVES: &'static [&'static str] = &[];
 
+    /// Whether a node recognises the retry of a call that another node has executed. If not, the clients of
+    /// real nodes retry a call only where they first sent it.
+    const SHARES_SESSIONS: bool = true;
+
     /// Restarts from `durable`, and may reuse what the crashed node had computed from its records. `lost` has
     /// the records that the crash lost.
     ///

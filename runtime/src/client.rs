@@ -76,6 +76,8 @@ pub(crate) const FINISHED: &str = "synod-finished-bin";
 /// The response to `Open` names the leader and its address in this metadata.
 pub(crate) const LEADER: &str = "synod-leader";
 pub(crate) const LEADER_ADDRESS: &str = "synod-leader-address";
+/// The response to `Open` has this metadata if only this node would recognise a retry.
+pub(crate) const LOCAL_SESSION: &str = "synod-local-session";
 /// The response to `Open` has this metadata if another cluster of the same name answers at the addresses of
 /// these peers.
 pub(crate) const OTHER_CLUSTER_AT: &str = "synod-other-cluster-at";
@@ -330,6 +332,8 @@ impl Connections {
             self.start_next_at(index);
         }
 
+        let was_pinned = self.is_pinned;
+        self.is_pinned |= header(LOCAL_SESSION).is_some();
         let session = &Mutex::new(opened.into_inner());
         let attempt = &attempt;
         let attempt = |channel: Channel, may_start_over| async move {
@@ -343,9 +347,9 @@ impl Connections {
             attempt(channel, session).await
         };
 
-        self.retry(trace, deadline, first_timeout, purpose, attempt)
-            .await
-            .inspect(|_| self.pacing.on_success())
+        let outcome = self.retry(trace, deadline, first_timeout, purpose, attempt).await;
+        self.is_pinned = was_pinned;
+        outcome.inspect(|_| self.pacing.on_success())
     }
 
     /// Any node can issue a session. So a command-line client gives up early if all refuse the connection,

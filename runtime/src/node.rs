@@ -139,6 +139,7 @@ struct NodeInfo {
     members: FirstMembers,
     boots: u64,
     log_was_torn: bool,
+    shares_sessions: bool,
     /// The identity that the node presents to its peers.
     greeting: outbound::Greeting,
     clock: clock::Clock,
@@ -358,6 +359,7 @@ fn run(
         members,
         boots,
         log_was_torn: was_torn,
+        shares_sessions: unbooted.shares_sessions(),
         greeting,
         clock,
         store_limit,

@@ -131,6 +131,7 @@ fn play_change<T: Lattice + Debug, C>(
     };
     if checks == Checks::All {
         subject.check_outcome(states, &delta, &after)?;
+        subject.check_resume(states[0], own, change)?;
     }
     Ok((after, Some(delta)))
 }

@@ -133,7 +133,7 @@ impl<T: Document> History<T> {
         let delta = match record {
             Record::Joined(part) => Some(&part.document),
             Record::Delivered(updates) => updates.first().map(|update| &update.body),
-            Record::Forgotten(_) => None,
+            Record::Forgotten(_) | Record::Called(..) => None,
         };
         let updates = self
             .expected
@@ -162,9 +162,11 @@ impl<T: Document> Observer<Replica<T>> for History<T> {
             return Ok(());
         }
 
-        // A step that makes a local update begins with its event, followed by the record with its delta.
-        if let [Effect::Event(CrdtEvent::Changed { update }), Effect::Persist(record), ..] = effects {
-            self.record_update(id, *update, record);
+        // The event of a local update is followed by the record with its delta.
+        for pair in effects.windows(2) {
+            if let [Effect::Event(CrdtEvent::Changed { update }), Effect::Persist(record)] = pair {
+                self.record_update(id, *update, record);
+            }
         }
         if let StepKind::Handled { input, .. } = &step.what
             && let Input::Request(_, Request::Change(change)) = &**input

@@ -1,4 +1,4 @@
-//! The serialized form of an element.
+//! The serialized form of a sequence, which is the list of its elements.
 //!
 //! An element is its place and an optional value, which is `None` in a tombstone. JSON, CBOR and MessagePack
 //! write `Some(value)` as the bare value, so a value that is itself written as `null` would read back as a
@@ -12,13 +12,24 @@
 //!
 //! The field is an empty tuple, because that takes no bytes in formats such as postcard. Those formats cannot
 //! have an optional field, and need none, since they write each `Some`.
+use alloc::vec::Vec;
+
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
     de::{Error, Visitor},
     ser::SerializeStruct,
 };
 
-use super::{Element, Place, null};
+use super::{Element, ElementId, Place, Rule, Sequence, null};
+use crate::{deserialize_strictly, loaded::Loaded};
+
+impl<'de, V: Serialize + Deserialize<'de>, R: Rule> Deserialize<'de> for Sequence<V, R> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let elements: Vec<(ElementId, Element<V>)> = deserialize_strictly(deserializer)?;
+        let sequence = Sequence::from(elements);
+        Ok(Sequence { loaded: Loaded::of(&sequence.latest), ..sequence })
+    }
+}
 
 type Marker = [(); 0];
 

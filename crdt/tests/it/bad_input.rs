@@ -17,6 +17,7 @@ fn refuses<T: Lattice + Debug, U: Debug>(
     update: impl FnOnce(&mut T) -> Result<U, CrdtError>,
     error: &CrdtError,
 ) {
+    state.resume(ANNA);
     let before = state.clone();
     assert_eq!(update(state).expect_err("it cannot be"), *error);
     assert_eq!(*state, before);
@@ -95,6 +96,7 @@ fn one_number_used_twice() {
 fn elements_that_hang_on_nothing() {
     let mut text: Rga<char> = serde_json::from_str(&element(stamp(5), &stamp(5))).expect("a text");
     assert_eq!((text.len(), text.is_empty()), (0, true));
+    text.resume(ANNA);
     text.insert(ANNA, 0, 'b').expect("an update");
     assert!(text.iter().eq([&'b']));
 

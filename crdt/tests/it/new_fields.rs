@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::json;
 use synod_crdt::{
     AddWinsSet, Causal, CrdtError, Dot, DotCounter, DotSequence, DotStore, Fugue, GCounter, LastWrite,
-    LastWriterWins, MovableTree, MultiValueRegister, ObservedRemoveMap, PnCounter, RemoveWinsSet,
+    LastWriterWins, Lattice, MovableTree, MultiValueRegister, ObservedRemoveMap, PnCounter, RemoveWinsSet,
     TwoPhaseSet, deserialize_strictly,
 };
 
@@ -18,7 +18,7 @@ use crate::ANNA;
 #[track_caller]
 fn is_accepted<Old: Stored, New: Stored + Debug + PartialEq>(new: &New) -> bool {
     let json = serde_json::to_string(new).expect("plain data");
-    let old: Old = match deserialize_strictly(&mut serde_json::Deserializer::from_str(&json)) {
+    let old: Old = match serde_json::from_str(&json) {
         Ok(old) => old,
         Err(error) => {
             assert!(error.to_string().contains("unknown field `added`"), "{error}");
@@ -39,6 +39,20 @@ struct Old {}
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct New<F: Default> {
+    #[serde(default)]
+    added: F,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self")]
+struct Saved<F> {
+    field: F,
+}
+synod_crdt::lattice!(saved Saved<F> { field } where F: Lattice + Stored);
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+struct Later<F: Default> {
+    field: GCounter,
     #[serde(default)]
     added: F,
 }
@@ -73,7 +87,7 @@ fn check_value<F: Stored + Clone + Debug + Default + Ord>(added: F, passes: bool
         is_accepted::<Fugue<Old>, _>(&Fugue::default().insert(ANNA, 0, value())?),
         is_accepted::<MovableTree<u8, Old>, _>(&MovableTree::default().put(ANNA, 1, 0, value())?),
         is_accepted::<TwoPhaseSet<Old>, _>(&TwoPhaseSet::default().add(value())),
-        is_accepted::<BTreeSet<Old>, _>(&BTreeSet::from([value()])),
+        is_accepted::<Saved<BTreeSet<Old>>, _>(&Saved { field: BTreeSet::from([value()]) }),
     ];
     assert_eq!(verdicts, [passes; 11], "{added:?}");
     Ok(())
@@ -97,7 +111,7 @@ fn a_new_field_of_a_stored_value_passes_only_as_null() -> Result<(), CrdtError> 
 #[test]
 fn a_new_crdt_passes_until_its_first_update() {
     fn passes<F: Stored + Debug + Default + PartialEq>(added: F) -> bool {
-        is_accepted::<Old, _>(&New { added })
+        is_accepted::<Saved<GCounter>, _>(&Later { field: GCounter::default(), added })
     }
 
     assert!(passes(GCounter::default()));
@@ -115,7 +129,7 @@ fn a_new_crdt_passes_until_its_first_update() {
 
 #[test]
 fn a_struct_in_nested_maps_may_get_an_empty_crdt() {
-    #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
     struct Task {
         votes: DotCounter,
     }
@@ -128,17 +142,33 @@ fn a_struct_in_nested_maps_may_get_an_empty_crdt() {
         .expect("nothing is lost");
 }
 
-/// The README gives this remedy.
 #[test]
-fn a_tagged_enum_can_deny_unknown_fields() -> Result<(), CrdtError> {
+fn no_attribute_of_serde_hides_new_data() {
     #[derive(Clone, PartialEq, Serialize, Deserialize)]
-    #[serde(tag = "type", deny_unknown_fields)]
+    #[serde(tag = "type")]
     enum Block {
-        Text {},
+        Text {
+            #[serde(alias = "colour")]
+            style: Style,
+        },
+        #[serde(other)]
+        Unknown,
+    }
+    #[derive(Clone, PartialEq, Serialize, Deserialize)]
+    enum Style {
+        Bold,
+        #[serde(other)]
+        Plain,
+    }
+    fn reads<V: Stored + Clone + PartialEq>(value: serde_json::Value) -> bool {
+        let list = Fugue::default().insert(ANNA, 0, value).expect("an update");
+        serde_json::from_value::<Fugue<V>>(json!(list)).is_ok()
     }
 
-    let block = json!({"type": "Text", "added": "red"});
-    let register = causal(|register: &MultiValueRegister<_>, dot| register.write(block, dot))?;
-    assert!(!is_accepted::<Causal<MultiValueRegister<Block>>, _>(&register));
-    Ok(())
+    assert!(reads::<Block>(json!({"type": "Text", "colour": "Bold", "added": null})));
+    // A stamp has a field `time` too.
+    assert!(!reads::<Block>(json!({"type": "Text", "style": "Bold", "time": 1})));
+    assert!(!reads::<Block>(json!({"type": "Text", "style": "Bold", "added": []})));
+    assert!(!reads::<Block>(json!({"type": "Video"})));
+    assert!(reads::<Style>(json!("Plain")) && !reads::<Style>(json!("Italic")));
 }

@@ -4,10 +4,13 @@ use proptest::{prelude::*, sample::Index};
 use synod_crdt::{
     CausalMessage, Document, Dot, ProcessId, VersionVector,
     board::{Board, Change},
-    replica::{Config, CrdtMessage, History, Known, Replica, Replication, Request, Response, Timer, Watch},
+    replica::{
+        Call, Config, CrdtMessage, History, Known, Persistent, Replica, Replication, Request, Response,
+        Timer, Watch,
+    },
 };
 use synod_protocol::{
-    Answer, Caller, ClientId, Effect, Message, NodeId,
+    Answer, Caller, ClientId, Effect, Effects, Message, Node, NodeId, Time,
     by_hand::{
         Cluster,
         alone::{Whatever, survives},
@@ -54,6 +57,38 @@ fn settle(servers: &mut Servers) {
         assert_eq!(servers.node(id).known(), servers.node(1).known());
         assert!(servers.disk(id).log.is_empty(), "what everybody has is forgotten");
     }
+}
+
+#[test]
+fn a_retried_change_counts_once() {
+    for mode in MODES {
+        let mut servers = servers(mode);
+        let vote = |servers: &mut Servers, client, number| {
+            servers.call(1, client, number, Request::Change(Change::Vote(1)))
+        };
+        vote(&mut servers, 7, 2);
+        servers.crash(1);
+        servers.restart(1);
+        let retry = vote(&mut servers, 7, 2);
+        vote(&mut servers, 7, 1);
+
+        assert_eq!(servers.answers_to(retry), [&Answer::Done(Response::Changed); 2]);
+        assert_eq!(servers.node(1).known().document.read().votes, 1);
+    }
+}
+
+#[test]
+fn a_call_whose_update_a_crash_has_lost_is_made_again() {
+    let mut disk = Persistent::default();
+    disk.calls.insert(ClientId(7), Call { number: 1, update: 1 });
+    let mut out = Effects::default();
+    let mut server: Server = out.boot(Time::ZERO, NodeId(1), &config(Replication::Delta), disk);
+
+    for client in [8, 7] {
+        let from = Caller { client: ClientId(client), number: 1, via: NodeId(1) };
+        server.on_request(from, &Request::Change(Change::Vote(1)), &mut out);
+    }
+    assert_eq!(server.known().document.read().votes, 2);
 }
 
 #[derive(Clone, Debug)]
@@ -160,8 +195,7 @@ proptest! {
         }
     }
 
-    /// No message, valid or not, causes a panic. Each step writes at most one record, and the disk agrees
-    /// with memory.
+    /// No message, valid or not, causes a panic, and the disk agrees with memory.
     #[test]
     fn a_replica_survives_whatever_comes(inputs in prop::collection::vec(any_input(), 0..30), mode in 0..3usize) {
         let config = Config { most_kept: 3, ..config(MODES[mode]) };

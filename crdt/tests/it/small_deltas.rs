@@ -11,11 +11,12 @@ use synod_protocol::by_hand::Cluster;
 use crate::{ANNA, BEN, trial::joined};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 struct Note {
     text: Fugue<char>,
     tags: Causal<AddWinsSet<u32>>,
 }
-lattice!(Note { text, tags });
+lattice!(saved Note { text, tags });
 
 impl Document for Note {
     type Change = u32;
@@ -52,13 +53,14 @@ fn a_replica_relays_only_what_is_new() {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 struct Folder {
     note: Note,
     views: PnCounter,
     cover: LastWriterWins<String>,
     files: MovableTree<u32, ()>,
 }
-lattice!(Folder { note, views, cover, files });
+lattice!(saved Folder { note, views, cover, files });
 
 /// Returns a document of which each field is large, and a third of whose tags were removed.
 fn large_folder() -> Result<Folder, CrdtError> {
@@ -77,7 +79,9 @@ fn large_folder() -> Result<Folder, CrdtError> {
 fn a_returning_peer_gets_only_what_it_lacks() -> Result<(), CrdtError> {
     let mut server = large_folder()?;
     let mut phone = server.clone();
-    assert_eq!(server.delta_since(&phone.document_version()), Folder::default());
+    // A register is always sent, because a restored replica may have given its stamp to another value.
+    let cover = Folder { cover: server.cover.clone(), ..Folder::default() };
+    assert_eq!(server.delta_since(&phone.document_version()), cover);
     assert!(size(&phone.note.document_version()) < 200);
 
     // Removals take no dots, so the two contexts stay equal.
@@ -88,7 +92,7 @@ fn a_returning_peer_gets_only_what_it_lacks() -> Result<(), CrdtError> {
 
     let question = postcard::to_allocvec(&phone.document_version()).expect("plain data");
     let answer = server.delta_since(&postcard::from_bytes(&question).expect("it was just written"));
-    assert_eq!(answer, missed);
+    assert_eq!(answer, joined(&missed, &cover));
     assert_eq!(phone.new_part_of(&server), missed);
     phone.receive(BEN, &answer)?;
     assert_eq!(phone, server);

@@ -78,7 +78,7 @@ fn no_edit_is_lost_while_one_replica_is_upgraded_and_another_restored() -> Resul
         tasks.update(own, |tasks, dot| tasks.update(key, |task| name(task, dot))).expect("an update");
     };
     let [backup, mut at_anna] = untagged_and_tagged();
-    let (carl, restored_carl) = (ProcessId(3), ProcessId(4));
+    let (carl, restored_carl) = (ProcessId(3 << 32), ProcessId(4 << 32));
     let [mut at_ben, mut at_carl]: [Tasks<OldTask>; 2] = [read_as(&backup)?, read_as(&backup)?];
 
     add_task(&mut at_carl, carl, 8);
@@ -129,11 +129,9 @@ fn a_tagged_message_does_not_hide_the_field() {
     read_as::<Message<Tasks<OldTask>>>(&tagged).expect_err("the tag would read as removed");
 }
 
-/// The limits of `deserialize_strictly` give this remedy.
 #[test]
-fn a_struct_with_a_flattened_field_can_deny_unknown_ones() {
-    #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-    #[serde(deny_unknown_fields)]
+fn a_struct_with_a_flattened_field_refuses_unknown_ones() {
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
     struct Flat {
         #[serde(flatten)]
         task: OldTask,
@@ -143,15 +141,17 @@ fn a_struct_with_a_flattened_field_can_deny_unknown_ones() {
     dot_store!(Flat { task, done });
 
     let [untagged, tagged] = untagged_and_tagged();
-    let old: Tasks<OldTask> = read_as(&untagged).expect("nothing is lost");
-    assert_eq!(read_as::<Tasks<Flat>>(&old).expect("all is known").read().dots(), old.read().dots());
+    assert_eq!(
+        read_as::<Tasks<Flat>>(&untagged).expect("all is known").read().dots(),
+        untagged.read().dots()
+    );
     read_as::<Tasks<Flat>>(&tagged).expect_err("the tag would read as removed");
 }
 
 /// A replica that dropped the field would still acknowledge the update, and would never get it again.
 #[test]
 fn a_replica_refuses_a_new_field_of_its_document() {
-    #[derive(Debug, Deserialize)]
+    #[derive(Debug, Serialize, Deserialize)]
     struct OldPost {}
 
     let mut views = GCounter::default();
@@ -166,30 +166,32 @@ fn a_replica_refuses_a_new_field_of_its_document() {
     }
 }
 
-/// This is the README's recipe for a format without field names.
 #[test]
-fn a_version_in_front_protects_a_positional_format() {
-    #[derive(Debug, Serialize, Deserialize)]
-    enum OldMessage {
-        V1(Tasks<OldTask>),
-    }
-    #[derive(Debug, Serialize, Deserialize)]
-    enum NewMessage {
-        V1(Tasks<OldTask>),
-        V2(Tasks<NewTask>),
-    }
+fn a_positional_format_refuses_other_fields() {
     let [untagged, tagged] = untagged_and_tagged();
+    for new in [&untagged, &tagged] {
+        let bytes = postcard::to_allocvec(new).expect("plain data");
+        assert_eq!(postcard::from_bytes::<Tasks<NewTask>>(&bytes).as_ref(), Ok(new));
+        postcard::from_bytes::<Tasks<OldTask>>(&bytes).expect_err("the tags would read as the context");
+    }
 
-    let new = postcard::to_allocvec(&NewMessage::V2(tagged)).expect("plain data");
-    postcard::from_bytes::<OldMessage>(&new).expect_err("the version is unknown");
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(remote = "Self")]
+    struct OldLists {
+        todo: Causal<AddWinsSet<u8>>,
+    }
+    lattice!(saved OldLists { todo });
+    let bytes = postcard::to_allocvec(&Lists::default()).expect("plain data");
+    postcard::from_bytes::<OldLists>(&bytes).expect_err("the last field would be dropped");
 
-    let old = OldMessage::V1(read_as(&untagged).expect("nothing is lost"));
-    let old = postcard::to_allocvec(&old).expect("plain data");
-    let Ok(NewMessage::V1(old)) = postcard::from_bytes(&old) else { panic!("the version is known") };
-    let new =
-        old.convert(|tasks| tasks.map_values(|task| NewTask { heading: task.title, ..NewTask::default() }));
-    assert_eq!(new, Some(untagged));
+    // Two empty fields look like an empty context.
+    let bytes = postcard::to_allocvec(&Causal::<Three>::default()).expect("plain data");
+    postcard::from_bytes::<Causal<EnableWinsFlag>>(&bytes).expect_err("the end mark is missing");
 }
+
+#[derive(Clone, PartialEq, Eq, Serialize)]
+struct Three(EnableWinsFlag, EnableWinsFlag, EnableWinsFlag);
+dot_store!(Three { 0, 1, 2 });
 
 #[test]
 fn a_conversion_keeps_every_update_or_fails() -> Result<(), CrdtError> {
@@ -231,21 +233,23 @@ fn a_conversion_keeps_every_update_or_fails() -> Result<(), CrdtError> {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 struct Lists {
     todo: Causal<AddWinsSet<u8>>,
     next: Causal<AddWinsSet<u8>>,
 }
-lattice!(Lists { todo, next });
+lattice!(saved Lists { todo, next });
 
 /// Each Rust name now belongs to the other field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self", bound = "T: Serialize + DeserializeOwned")]
 struct Swapped<T: Clone + Ord> {
     #[serde(rename = "next")]
     todo: Causal<AddWinsSet<T>>,
     #[serde(rename = "todo")]
     next: Causal<AddWinsSet<T>>,
 }
-lattice!(Swapped<T> { todo, next } where T: Clone + Ord + Serialize);
+lattice!(saved Swapped<T> { todo, next } where T: Clone + Ord + Serialize + DeserializeOwned);
 
 #[test]
 fn a_version_follows_the_saved_names_of_renamed_fields() -> Result<(), String> {

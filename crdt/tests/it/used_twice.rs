@@ -1,4 +1,4 @@
-//! Two replicas share an ID, or one is restored from an older file. That gives an error, and nothing is lost.
+//! Two replicas share an ID, or one resumes an older file. That gives an error, and nothing is lost.
 //!
 //! Such replicas give one dot to two different updates, and `receive` must fail with `UsedTwice`.
 use std::fmt::Debug;
@@ -7,7 +7,7 @@ use insta::assert_snapshot;
 use serde::{Serialize, de::DeserializeOwned};
 use synod_crdt::{
     AddWinsSet, Causal, ClockError, CrdtError, Dot, DotCounter, DotSequence, DotStore, Fugue, LastWriterWins,
-    Lattice, MovableTree, MultiValueRegister, ObservedRemoveMap, RemoveWinsSet,
+    Lattice, MovableTree, MultiValueRegister, ObservedRemoveMap, ProcessId, RemoveWinsSet,
     board::{Board, Change},
     replica::Document,
 };
@@ -30,6 +30,7 @@ fn assert_reuse_is_detected<T: Lattice + Debug + Serialize + DeserializeOwned>(
     ben.receive(BEN, &anna).expect("all is well so far");
 
     let mut anna: T = serde_json::from_slice(&file).expect("it was just written");
+    anna.resume(ANNA);
     change(&mut anna, "eggs");
     for (own, state, other) in [(ANNA, &anna, &ben), (BEN, &ben, &anna)] {
         let mut after = state.clone();
@@ -94,6 +95,36 @@ fn a_copy_that_goes_on_from_an_older_file() {
     }
 }
 
+#[test]
+fn a_loaded_copy_refuses_updates_under_an_old_id() {
+    let (drawn, new) = (ProcessId(0x9e37_79b9_7f4a_7c15), ProcessId(0x2545_f491_4f6c_dd1d));
+    let typed = Change::Type { at: 0, letter: 'a' };
+    for change in [Change::Vote(1), Change::Name(1), typed, Change::Move { folder: 1, into: 0 }] {
+        let mut board = Board::default();
+        board.carry_out(drawn, &change).expect(GOOD);
+        // JavaScript would round the ID if it were a number.
+        let file = serde_json::to_string(&board).expect("plain data");
+        assert_eq!(
+            file.matches(&format!("\"{}\"", drawn.0)).count(),
+            file.matches(&drawn.0.to_string()).count()
+        );
+
+        let mut loaded: Board = serde_json::from_str(&file).expect("it was just written");
+        let mut joined = Board::default();
+        joined.join(&loaded);
+        assert_eq!(joined.carry_out(drawn, &change), Err(CrdtError::Restored { replica: drawn }));
+        // Anna may have made her first update after the backup.
+        for replica in [drawn, ANNA] {
+            assert_eq!(loaded.carry_out(replica, &change), Err(CrdtError::Restored { replica }));
+        }
+
+        loaded.carry_out(new, &change).expect(GOOD);
+        loaded.carry_out(new, &change).expect(GOOD);
+        loaded.resume(drawn);
+        loaded.carry_out(drawn, &change).expect(GOOD);
+    }
+}
+
 /// Two things under the one dot of an update would undo each other.
 #[test]
 fn one_dot_for_two_things() {
@@ -135,6 +166,7 @@ fn many_changes_are_made_as_one_or_not_at_all() {
     // Anna's counter is one below `u64::MAX`, so only the first of two changes can get a dot.
     let near_the_end = r#"{"store":[],"context":{"up_to":[[1,18446744073709551614]],"beyond":[]}}"#;
     let mut list: Causal<AddWinsSet<u32>> = serde_json::from_str(near_the_end).expect("a state");
+    list.resume(ANNA);
     let before = list.clone();
     list.update_all(ANNA, 0..2, |list, item, dot| list.add(item, dot)).expect_err("there is one name left");
     assert_eq!(list, before);

@@ -131,6 +131,7 @@ impl Stores {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 struct Everything {
     stores: Causal<Stores>,
     counter: PnCounter,
@@ -141,7 +142,7 @@ struct Everything {
     rga: Rga<Value>,
     tree: MovableTree<Value, Value>,
 }
-lattice!(Everything { stores, counter, grow_only, two_phase, register, fugue, rga, tree });
+lattice!(saved Everything { stores, counter, grow_only, two_phase, register, fugue, rga, tree });
 
 impl Everything {
     /// Changes each field, and returns the delta.
@@ -235,7 +236,7 @@ proptest! {
         ];
         let records = [Record::Joined(part.clone()), Record::Delivered(vec![]), Record::Forgotten(updates.clone())];
         let calls = [(Request::Change(value.clone()), Response::Changed), (Request::Read, Response::Reading(value))];
-        let disk = Persistent { known: part, version: number, log };
+        let disk = Persistent { known: part, version: number, log, calls: BTreeMap::new() };
         let event = CrdtEvent::Changed { update: number };
         survives(&(messages, records, calls, disk, event, View { updates }, Timer::Exchange));
     }

@@ -67,6 +67,9 @@ pub trait Unbooted: Replay {
         None
     }
 
+    /// Returns [`Node::SHARES_SESSIONS`].
+    fn shares_sessions(&self) -> bool;
+
     #[doc(hidden)]
     fn has_tracer(&self) -> bool {
         false

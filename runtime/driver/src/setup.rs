@@ -114,6 +114,10 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
         (E::HAS_NAMES && self.has_read_compact).then(|| parts::<_, E>(&self.durable))
     }
 
+    fn shares_sessions(&self) -> bool {
+        N::SHARES_SESSIONS
+    }
+
     fn has_tracer(&self) -> bool {
         self.setup.tracer.is_some()
     }

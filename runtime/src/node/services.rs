@@ -28,7 +28,7 @@ use super::{
     traced_rpc::TracedRpc,
 };
 use crate::{
-    client::{FINISHED, LEADER, LEADER_ADDRESS, OTHER_CLUSTER_AT, READ_INDEX, TYPED_CLIENT},
+    client::{FINISHED, LEADER, LEADER_ADDRESS, LOCAL_SESSION, OTHER_CLUSTER_AT, READ_INDEX, TYPED_CLIENT},
     error_reason::Reason,
     kv_json::{self, Op},
     proto::{self, Done, Session, admin_server::Admin, calls_server::Calls, kv_server::Kv},
@@ -445,6 +445,9 @@ impl Calls for Services {
                 .await
                 .ok_or_else(shut_down_error)?;
         let mut response = Response::new(session);
+        if !self.info.shares_sessions {
+            response.metadata_mut().insert(LOCAL_SESSION, 1.into());
+        }
         if let Some(peers) = self.shared.peer_table.other_cluster_at().and_then(|peers| peers.parse().ok()) {
             response.metadata_mut().insert(OTHER_CLUSTER_AT, peers);
         }

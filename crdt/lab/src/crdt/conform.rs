@@ -113,7 +113,8 @@ impl Judge<CrdtNode> for WholeBoard {
                 check_response(*caller, reported, &at.disk.known.document.read())
             }
             (Effect::Reply(caller, Answer::Done(Response::Changed)), _)
-                if !matches!(at.action, Some(CrdtEvent::Changed { .. })) =>
+                if !matches!(at.action, Some(CrdtEvent::Changed { .. }))
+                    && at.disk.calls.get(&caller.client).is_none_or(|call| call.number != caller.number) =>
             {
                 Err(format!("answers {} without changing anything", format_call(*caller)))
             }
