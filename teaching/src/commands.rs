@@ -21,6 +21,7 @@ use crate::{
     record::record,
     submission::projects_in,
 };
+use synod_cli_shell::terminal::Escaping;
 
 pub(crate) mod standalone;
 mod student;
@@ -230,7 +231,7 @@ impl LabArgs {
 
     fn run_in(&self, checkout: &Checkout, out: &mut dyn Write, judge: Option<Judge>) -> Result<bool> {
         let has_judge = judge.is_some();
-        let mut print = |text: &str| match out.write_all(text.as_bytes()) {
+        let mut print = |text: &str| match Escaping(&mut *out).write_all(text.as_bytes()) {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
                 Err(Error::at("standard output")(error))
             }
@@ -385,10 +386,10 @@ fn grade(
     let options = desk.options(checkout)?;
     // Progress goes to stderr, and grading continues if stderr is closed.
     let wait = if lab.is_open && checkout.is_installed { "" } else { "; the first time takes minutes" };
-    let _ = writeln!(io::stderr(), "building {name} in {}{wait}", options.folder.display());
+    let _ = writeln!(Escaping(io::stderr()), "building {name} in {}{wait}", options.folder.display());
     let grade_all = |grade: &dyn Fn(&Path) -> Result<Grade>| {
         let one = |(folder, nth): (&PathBuf, usize)| {
-            let _ = writeln!(io::stderr(), "[{nth}/{}] {}", folders.len(), folder.display());
+            let _ = writeln!(Escaping(io::stderr()), "[{nth}/{}] {}", folders.len(), folder.display());
             grade(folder)
         };
         folders.iter().zip(1..).map(one).collect::<Result<Vec<Grade>>>()

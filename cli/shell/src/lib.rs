@@ -1,5 +1,5 @@
 //! Quoting and wildcards for the user's shell: a POSIX shell on Unix, and both `cmd` and PowerShell on
-//! Windows. The width of the help is here too, because several programs share it.
+//! Windows. The width of the help and the escaping of output are here too, because several programs share them.
 //!
 //! Internal to Synod: what the manual does not show may change in any release.
 //!
@@ -13,6 +13,8 @@ use std::{
     io::{self, IsTerminal},
     path::{Path, PathBuf},
 };
+
+pub mod terminal;
 
 /// The examples and tables in the help are written for a terminal of this width.
 pub const HELP_COLUMNS: usize = 80;

@@ -14,6 +14,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 pub use self::options::ProgramArgs;
 use self::options::TestArgs;
 use crate::{Plan, Test, Timing, Verdict, files};
+use synod_cli_shell::terminal::Escaping;
 
 /// Test nodes in any language by Maelstrom's protocol
 #[derive(Debug, Parser)]
@@ -152,9 +153,14 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
         }
         // A closed pipe, as after `| head`, must not change the exit code.
         let _ = match args.json {
-            true => writeln!(stdout(), "{json}"),
+            true => writeln!(Escaping(stdout()), "{json}"),
             false => {
-                write!(stdout(), "{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, rerun_command))
+                write!(
+                    Escaping(stdout()),
+                    "{}{}",
+                    if nth > 0 { "\n" } else { "" },
+                    report.text(&test, rerun_command)
+                )
             }
         };
         // A plan file of the format `synod.plan/1` implies `Timing::Fixed`: nodes start together, with equal
@@ -199,6 +205,8 @@ fn output_folder(args: &TestArgs, test: &Test) -> PathBuf {
 fn print_logs(test: &Test, folder: &Path) {
     for node in &test.nodes {
         let log = fs::read(folder.join(files::LOGS).join(format!("{node}.log"))).unwrap_or_default();
-        String::from_utf8_lossy(&log).lines().for_each(|line| drop(writeln!(stderr(), "{node}: {line}")));
+        String::from_utf8_lossy(&log)
+            .lines()
+            .for_each(|line| drop(writeln!(Escaping(stderr()), "{node}: {line}")));
     }
 }

@@ -62,7 +62,7 @@ pub fn exit_code(result: Result<bool>) -> ExitCode {
     match result {
         Ok(holds) => ExitCode::from(u8::from(!holds)),
         Err(error) => {
-            eprintln!("error: {error}");
+            eprintln!("error: {}", synod_cli_shell::terminal::escape(&error.to_string()));
             ExitCode::from(if error.is_of_the_machine() { 10 } else { 2 })
         }
     }

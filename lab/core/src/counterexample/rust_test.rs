@@ -1,4 +1,6 @@
 //! Generates a regression test from a counterexample.
+use synod_cli_shell::terminal::escape;
+
 use super::{Counterexample, Schedule};
 use crate::subject::Subject;
 
@@ -7,7 +9,7 @@ use crate::subject::Subject;
 pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by: Option<&str>) -> String {
     let header = header(counterexample, found_by);
     let name = test_name(counterexample, subject);
-    let replay_file = raw_string(&counterexample.text(subject));
+    let replay_file = raw_string(&escape(&counterexample.text(subject)));
 
     let replay = match subject.adapter_crate {
         Some(adapter_crate) => format!(
@@ -24,27 +26,37 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
 
 /// Returns the comment at the top of the test.
 fn header(counterexample: &Counterexample, found_by: Option<&str>) -> String {
-    let mut text = format!("//! {}\n", counterexample.violation);
+    let mut text = format!("{}\n", counterexample.violation);
     if let Some(command) = found_by {
-        text += &format!("//!\n//! Found by `{command}`.\n");
+        text += &format!("\nFound by `{command}`.\n");
     }
 
     if let Schedule::Actions(actions) = counterexample.schedule() {
-        text += "//!\n//! ```text\n";
+        text += "\n```text\n";
         for (action, number) in actions.iter().zip(1..) {
-            text += &format!("//! {number:>3}  {}\n", action.text);
+            text += &format!("{number:>3}  {}\n", action.text);
         }
-        text += "//! ```\n";
+        text += "```\n";
     }
 
     if let Some(deviations) = counterexample.deviations() {
-        text += "//!\n//! The failure depends on timing. The run has these faults and delays:\n//!\n//! ```text\n";
+        text += "\nThe failure depends on timing. The run has these faults and delays:\n\n```text\n";
         for deviation in deviations {
-            text += &format!("//! {deviation}\n");
+            text += &format!("{deviation}\n");
         }
-        text += "//! ```\n";
+        text += "```\n";
     }
-    text
+    comment(&text)
+}
+
+/// Makes a comment of any text. Rust refuses a lone carriage return there, and marks of direction.
+fn comment(text: &str) -> String {
+    let mut comment = String::new();
+    for line in escape(text).lines() {
+        comment += format!("//! {line}").trim_end();
+        comment += "\n";
+    }
+    comment
 }
 
 fn test_name(counterexample: &Counterexample, subject: &Subject) -> String {
@@ -87,6 +99,11 @@ fn public_path(type_name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn every_line_of_a_violation_stays_in_the_comment() {
+        assert_eq!(super::comment("failed\n\n  left: 1\r2"), "//! failed\n//!\n//!   left: 1\\u000d2\n");
+    }
+
     #[test]
     fn types_of_lab_crates_are_named_through_synod() {
         let path = super::public_path("synod_a_b_lab::a::A<synod_a::b::B, my_lab::C, synod_c_lab::c::C>");
