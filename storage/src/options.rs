@@ -10,9 +10,6 @@ pub struct Options {
     pub table_bytes: usize,
     /// The unit of reads and checksums in a table.
     pub block_bytes: usize,
-    /// The log hands unsynced batches to the operating system when it has collected this many bytes. With 0,
-    /// a killed process loses none.
-    pub log_buffer_bytes: usize,
     /// The default is [`Compaction::Levelled`].
     pub compaction: Compaction,
     /// T in the literature: each level holds this many times the data of the one above.
@@ -50,7 +47,6 @@ impl Default for Options {
             memtable_bytes: 8 << 20,
             table_bytes: 8 << 20,
             block_bytes: 4 << 10,
-            log_buffer_bytes: 8 << 10,
             compaction: Compaction::Levelled,
             size_ratio: 10,
             filters: Filters::Monkey,
@@ -65,7 +61,6 @@ impl Options {
             ("memtable_bytes", self.memtable_bytes as f64, 1, 1 << 30),
             ("table_bytes", self.table_bytes as f64, 1, 1 << 28),
             ("block_bytes", self.block_bytes as f64, 1, 1 << 24),
-            ("log_buffer_bytes", self.log_buffer_bytes as f64, 0, 1 << 24),
             ("size_ratio", self.size_ratio as f64, 2, 100),
             ("bits_per_key", self.bits_per_key, 0, 32),
         ];

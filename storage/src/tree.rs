@@ -97,7 +97,8 @@ impl Tree {
         self.write(Batch::new().delete(key))
     }
 
-    /// Applies a batch atomically. The batch is durable after the next [`sync`](Tree::sync).
+    /// Applies a batch atomically. The batch survives the end of the process, and after the next
+    /// [`sync`](Tree::sync) also a power failure.
     ///
     /// If the memtable is full, this call first does all the [`work`](Tree::work) that is due.
     ///
@@ -119,7 +120,7 @@ impl Tree {
             if is_full {
                 tree.seal()?;
             }
-            let sequence = tree.wal.append(&batch.bytes, tree.levels.options.log_buffer_bytes)?;
+            let sequence = tree.wal.append(&batch.bytes)?;
             tree.memtable.apply(sequence, &batch.bytes).expect("a batch has encoded its own changes");
             Ok(())
         })
@@ -331,14 +332,6 @@ fn is_open(snapshot: &Arc<u64>) -> bool {
 
 fn bounds<'a, K: AsRef<[u8]> + 'a>(range: &'a impl RangeBounds<K>) -> (Bound<&'a [u8]>, Bound<&'a [u8]>) {
     (range.start_bound().map(K::as_ref), range.end_bound().map(K::as_ref))
-}
-
-/// Dropping a tree hands its unsynced writes to the operating system. Only [`Tree::sync`] makes them durable
-/// and reports errors.
-impl Drop for Tree {
-    fn drop(&mut self) {
-        let _ = self.change(|tree| tree.wal.write_buffer());
-    }
 }
 
 impl fmt::Debug for Tree {

@@ -24,8 +24,9 @@ pub(crate) struct Wal {
     pub(crate) id: LogId,
     pub(crate) next_sequence: u64,
     file: NamedFile,
-    /// The offset at which the frames of `buffer` belong.
+    /// The offset of the next frame.
     end: usize,
+    /// Each frame is built here, which saves an allocation.
     buffer: Vec<u8>,
     needs_sync: bool,
 }
@@ -52,30 +53,22 @@ impl Wal {
     }
 
     /// Appends a batch as one frame, so that a crash leaves it whole or absent. Returns its sequence number.
-    pub(crate) fn append(&mut self, batch: &[u8], buffer_bytes: usize) -> Result<u64> {
+    ///
+    /// The operating system gets the frame at once, so that it outlives the process.
+    pub(crate) fn append(&mut self, batch: &[u8]) -> Result<u64> {
         let sequence = self.next_sequence;
+        self.buffer.clear();
         frame::append(&mut self.buffer, sequence, |payload| payload.extend_from_slice(batch));
+        self.file.write(self.end, &self.buffer)?;
+
+        self.end += self.buffer.len();
         self.needs_sync = true;
-        if self.buffer.len() >= buffer_bytes {
-            self.write_buffer()?;
-        }
         self.next_sequence += 1;
         Ok(sequence)
     }
 
-    /// Hands the buffer to the operating system. That does not make it durable.
-    pub(crate) fn write_buffer(&mut self) -> Result<()> {
-        if !self.buffer.is_empty() {
-            self.file.write(self.end, &self.buffer)?;
-            self.end += self.buffer.len();
-            self.buffer.clear();
-        }
-        Ok(())
-    }
-
     pub(crate) fn sync(&mut self) -> Result<()> {
         if self.needs_sync {
-            self.write_buffer()?;
             self.file.sync()?;
             // A disk may reorder the writes of one sync, so the marks follow it.
             self.file.change(|file| segment::mark(file, self.next_sequence))?;

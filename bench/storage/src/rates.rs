@@ -49,12 +49,10 @@ impl Store for Tree {
 struct Fjall(Keyspace, Database);
 
 impl Fjall {
-    /// As in Synod's tree, the journal collects writes in the process until a sync, and nothing is
-    /// compressed.
+    /// As in Synod's tree, the operating system gets each write at once, and nothing is compressed.
     fn open(path: &Path) -> Outcome<Fjall> {
-        let database = Database::builder(path).manual_journal_persist(true).open()?;
-        let options = || KeyspaceCreateOptions::default().manual_journal_persist(true);
-        Ok(Fjall(database.keyspace("bench", options)?, database))
+        let database = Database::builder(path).open()?;
+        Ok(Fjall(database.keyspace("bench", KeyspaceCreateOptions::default)?, database))
     }
 }
 

@@ -60,7 +60,6 @@ impl Lsm {
             memtable_bytes: [200, 500][rng.below(2)],
             table_bytes: [1, 400][rng.below(2)],
             block_bytes: [1, 300][rng.below(2)],
-            log_buffer_bytes: [0, 0, 400][rng.below(3)],
             compaction: if seed % 3 == 2 { Compaction::Tiered } else { Compaction::Levelled },
             size_ratio: 2 + rng.below(3) / 2,
             filters: [Filters::Equal, Filters::Monkey][rng.below(2)],
@@ -137,9 +136,6 @@ impl Subject for Lsm {
             Op::Flush => tree.flush()?,
             Op::Compact => tree.compact()?,
             Op::Reopen => {
-                // A destructor cannot report that it has lost the log's buffer, so a careful caller syncs
-                // first.
-                tree.sync()?;
                 store.tree = None;
                 *store = self.open(store.folder.clone())?;
             }

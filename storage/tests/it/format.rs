@@ -12,7 +12,6 @@ const OPTIONS: Options = Options {
     memtable_bytes: 40,
     table_bytes: 60,
     block_bytes: 24,
-    log_buffer_bytes: 0,
     compaction: synod_storage::Compaction::Levelled,
     size_ratio: 10,
     filters: Filters::Equal,

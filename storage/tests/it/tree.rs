@@ -29,7 +29,8 @@ fn empty_keys_and_values_are_stored_and_the_last_change_of_a_batch_wins() -> Out
     )?;
     tree.write(&Batch::new())?;
     assert_eq!(format_scan(tree.iter()), "=empty a= c=3");
-    drop(tree);
+    // The writes survive a process that ends without a sync, and without destructors.
+    std::mem::forget(tree);
     let tree = Tree::open_in(folder, tiny())?;
     assert_eq!(format_scan(tree.iter()), "=empty a= c=3");
     assert_eq!(
