@@ -133,7 +133,7 @@ pub trait Resource {
     /// which is the default.
     ///
     /// [`in_doubt`](Self::in_doubt) lists neither a finished commit nor a lost one. With this method, a
-    /// `Coordinator` tells them apart, and so notices a wrong address or a standby that was behind. To
+    /// `Coordinator` tells them apart. Without it, a commit whose answer was lost needs an operator. To
     /// implement it, store the transaction's name as part of its work. Only the latest commit of each log
     /// must be kept. A [`Manager`] does not call this method.
     ///

@@ -61,4 +61,18 @@ pub enum Error<E> {
         /// The latest transaction that the log has committed at this resource.
         txn: TxnId,
     },
+    /// A resource may lack a commit, and does not answer [`has_committed`](crate::Resource::has_committed).
+    /// It gets no new transactions until [`accept_loss`](crate::Coordinator::accept_loss).
+    #[error(
+        "the resource {name:?} may lack the committed transaction {}; check the resource's address and its data, repair what \
+         is missing, and then call `accept_loss`. With `has_committed`, the coordinator checks this itself",
+        txn.to_name()
+    )]
+    #[non_exhaustive]
+    UnconfirmedCommit {
+        /// The name of the resource.
+        name: String,
+        /// The latest transaction that the log has committed at this resource.
+        txn: TxnId,
+    },
 }

@@ -12,6 +12,8 @@
 //!    new entries while it is down.
 //! 4. A transaction without an entry stays prepared. Forgetting may therefore cost an operator's time, but
 //!    never atomicity.
+//! 5. A resource that does not list a commit may have finished it, or lost it. So a commit counts as finished
+//!    only if the resource has acknowledged it, or finds it in its data.
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
@@ -28,6 +30,10 @@ pub(crate) struct Ledger {
     /// The latest commit, which recovery expects to find at the resource. A database loses its latest commits
     /// first, so checking this one covers all earlier ones.
     pub(crate) last_commit: Option<TxnId>,
+    /// Whether the log lacks the resource's word that it has finished `last_commit`. Release 0.1.3 recorded
+    /// no acknowledgements, so its commits count as acknowledged.
+    #[serde(default)]
+    pub(crate) is_unconfirmed: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -38,7 +44,7 @@ pub(crate) struct Entry {
 
 impl Ledger {
     pub(crate) fn of(entries: impl IntoIterator<Item = Entry>) -> Self {
-        Ledger { entries: entries.into_iter().collect(), last_commit: None }
+        Ledger { entries: entries.into_iter().collect(), ..Ledger::default() }
     }
 
     pub(crate) fn begin(&mut self, txn: TxnId) {

@@ -84,7 +84,7 @@ impl<R: Resource> Coordinator<R> {
         let run = Run::in_life(RandomState::new().hash_one(0) as u32 % Run::LAST_LIFE);
         let mut coordinator = Coordinator { members, store, run, is_busy: false };
         // A resource that fails here still needs recovery, so the next call that needs it gets the error.
-        _ = coordinator.recover();
+        only_log_errors(coordinator.recover())?;
         Ok(coordinator)
     }
 
@@ -112,13 +112,13 @@ impl<R: Resource> Coordinator<R> {
     /// transaction of this log is prepared at any resource. The call does no I/O if nothing has failed.
     ///
     /// # Errors
-    /// A resource is still down, so call this again later. Or it needs an operator: see [`Error::InDoubt`]
-    /// and [`Error::LostCommit`].
+    /// A resource is still down, so call this again later. Or it needs an operator: see [`Error::InDoubt`],
+    /// [`Error::LostCommit`] and [`Error::UnconfirmedCommit`].
     pub fn recover(&mut self) -> Result<(), Error<R::Error>> {
         self.guarded(|coordinator| {
             let mut errors = Vec::new();
             for index in 0..coordinator.members.len() {
-                errors.extend(coordinator.recover_member(index).err());
+                errors.extend(only_log_errors(coordinator.recover_member(index))?);
             }
 
             // A resource that is merely down must not hide one that needs an operator.
@@ -126,8 +126,9 @@ impl<R: Resource> Coordinator<R> {
         })
     }
 
-    /// Lets a resource take part again after [`Error::LostCommit`]. Repair its data first, because the log
-    /// does not have the lost work. If the resource has lost nothing, the call only recovers it.
+    /// Lets a resource take part again after [`Error::LostCommit`] or [`Error::UnconfirmedCommit`]. Repair its
+    /// data first, because the log does not have the lost work. Without such an error, the call only recovers
+    /// the resource.
     ///
     /// # Errors
     /// The name is unknown, the resource cannot be recovered for another reason, or the log cannot be
@@ -135,7 +136,9 @@ impl<R: Resource> Coordinator<R> {
     pub fn accept_loss(&mut self, name: &str) -> Result<(), Error<R::Error>> {
         let index = self.index(name)?;
         self.guarded(|coordinator| match coordinator.recover_member(index) {
-            Err(Error::LostCommit { name, .. }) => coordinator.store.write(vec![Change::LossAccepted(name)]),
+            Err(Error::LostCommit { name, .. } | Error::UnconfirmedCommit { name, .. }) => {
+                coordinator.store.write(vec![Change::LossAccepted(name)])
+            }
             other => other,
         })
     }
@@ -167,24 +170,29 @@ impl<R: Resource> Coordinator<R> {
         parts: &BTreeMap<usize, R::Work>,
     ) -> Result<OutcomeOf<R, String>, Error<R::Error>> {
         let txn = TxnId { client: self.store.client, number: self.next_number(), run: self.run };
-        if let Err(error) = parts.keys().try_for_each(|&index| self.recover_member(index)) {
+        let recovered = parts.keys().try_for_each(|&index| self.recover_member(index));
+        if let Some(error) = only_log_errors(recovered)? {
             self.store.write(vec![Change::Latest(txn.number, Outcome::Aborted(BTreeMap::new()))])?;
             return Err(error);
         }
 
-        let participants = parts.keys().map(|&index| self.members[index].name.clone()).collect();
-        self.store.write(vec![Change::Began(txn, participants)])?;
+        let participants: Vec<_> = parts.keys().map(|&index| self.members[index].name.clone()).collect();
+        self.store.write(vec![Change::Began(txn, participants.clone())])?;
         let mut prepared = Vec::new();
         let result = self.collect_votes(txn, parts, &mut prepared);
 
         let outcome = result.as_ref().map_or(Outcome::Aborted(BTreeMap::new()), Clone::clone);
         // Voting stops at the first refusal or error, so `prepared` is complete only if all voted yes.
         let decision = if prepared.len() == parts.len() { Decision::Commit } else { Decision::Abort };
-        self.store.write(vec![Change::Decision(txn, decision), Change::Latest(txn.number, outcome)])?;
+        let mut changes = vec![Change::Decision(txn, decision), Change::Latest(txn.number, outcome)];
+        if decision == Decision::Commit {
+            changes.extend(participants.into_iter().map(Change::Unconfirmed));
+        }
+        self.store.write(changes)?;
 
         // A failure cannot change the outcome any more. The resource's recovery repeats the decision.
         for index in prepared {
-            _ = self.members[index].finish(txn, decision);
+            only_log_errors(self.finish(index, txn, decision))?;
         }
         result
     }
@@ -226,6 +234,14 @@ impl<R: Resource> Coordinator<R> {
         let names = &self.store.state.names;
         let unknown = || Error::Names(format!("no resource is named {name:?}; use one of {names:?}"));
         names.iter().position(|other| other == name).ok_or_else(unknown)
+    }
+}
+
+/// Fails if the log has failed, which stops the coordinator. Returns any other error as a value.
+fn only_log_errors<E>(result: Result<(), Error<E>>) -> Result<Option<Error<E>>, Error<E>> {
+    match result {
+        Err(error @ Error::Log { .. }) => Err(error),
+        other => Ok(other.err()),
     }
 }
 

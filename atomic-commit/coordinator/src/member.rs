@@ -1,9 +1,7 @@
 //! A coordinator's resources, and the rules for their names.
 use std::{collections::BTreeMap, path::Path};
 
-use synod_atomic_commit::Decision;
-
-use crate::{Error, Resource, TxnId};
+use crate::{Error, Resource};
 
 pub(crate) struct Member<R> {
     pub(crate) name: String,
@@ -11,11 +9,13 @@ pub(crate) struct Member<R> {
     /// Whether the resource has passed recovery, and has not failed since. Only then does it get new
     /// transactions.
     pub(crate) is_recovered: bool,
+    /// Whether the resource has shown that it answers `has_committed`.
+    pub(crate) knows_its_commits: bool,
 }
 
 impl<R: Resource> Member<R> {
     fn new(name: String, resource: R) -> Self {
-        Member { name, resource, is_recovered: false }
+        Member { name, resource, is_recovered: false, knows_its_commits: false }
     }
 
     /// Calls the resource. After an error its state is unknown, so it must be recovered again.
@@ -26,13 +26,6 @@ impl<R: Resource> Member<R> {
         call(&mut self.resource).map_err(|error| {
             self.is_recovered = false;
             Error::Resource { name: self.name.clone(), error }
-        })
-    }
-
-    pub(crate) fn finish(&mut self, txn: TxnId, decision: Decision) -> Result<(), Error<R::Error>> {
-        self.call(|resource| match decision {
-            Decision::Commit => resource.commit(txn),
-            Decision::Abort => resource.abort(txn),
         })
     }
 }

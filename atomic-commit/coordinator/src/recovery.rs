@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use synod_atomic_commit::Decision;
 
-use crate::{Coordinator, Error, Resource, TxnId};
+use crate::{Coordinator, Error, Resource, TxnId, store::Change};
 
 impl<R: Resource> Coordinator<R> {
     /// Finishes what a resource has prepared, and checks that it has lost no commit. A resource that is
@@ -26,22 +26,54 @@ impl<R: Resource> Coordinator<R> {
         prepared.retain(|txn| self.store.may_have_named(*txn));
         let mut unknown = Vec::new();
         for txn in prepared {
-            match self.proven_decision(index, txn) {
-                Some(decision) => self.members[index].finish(txn, decision)?,
-                None => unknown.push(txn),
+            let Some(decision) = self.proven_decision(index, txn) else {
+                unknown.push(txn);
+                continue;
+            };
+            // A database that has not finished this transaction has missed the later ones. The log must say
+            // so first, because finishing the transaction removes the evidence.
+            let last_commit = self.store.state.last_commit(&name);
+            if last_commit.is_some_and(|last| last != txn && last.number >= txn.number) {
+                self.store.write(vec![Change::Unconfirmed(name.clone())])?;
             }
+            self.finish(index, txn, decision)?;
         }
         if !unknown.is_empty() {
             return Err(Error::InDoubt { name, txns: unknown });
         }
 
-        // A resource that denies its latest commit has lost data, for example in a failover.
-        if let Some(txn) = self.store.state.ledgers.get(&name).and_then(|ledger| ledger.last_commit)
-            && self.members[index].call(|resource| resource.has_committed(txn))? == Some(false)
-        {
-            return Err(Error::LostCommit { name, txn });
+        // A failover or a wrong address may have led to a database without the latest commit.
+        if let Some(txn) = self.store.state.last_commit(&name) {
+            match self.members[index].call(|resource| resource.has_committed(txn))? {
+                Some(false) => return Err(Error::LostCommit { name, txn }),
+                None if self.store.state.ledgers[&name].is_unconfirmed => {
+                    return Err(Error::UnconfirmedCommit { name, txn });
+                }
+                _ => {}
+            }
         }
         self.members[index].is_recovered = true;
+        Ok(())
+    }
+
+    /// Sends a decision to a resource that has the transaction prepared.
+    pub(crate) fn finish(
+        &mut self,
+        index: usize,
+        txn: TxnId,
+        decision: Decision,
+    ) -> Result<(), Error<R::Error>> {
+        let member = &mut self.members[index];
+        if decision == Decision::Abort {
+            return member.call(|resource| resource.abort(txn));
+        }
+        member.call(|resource| resource.commit(txn))?;
+
+        // An acknowledgement costs an fsync, so the log keeps it only if recovery cannot ask the resource.
+        if !member.knows_its_commits && self.store.state.last_commit(&member.name) == Some(txn) {
+            self.store.write(vec![Change::Confirmed(member.name.clone())])?;
+            member.knows_its_commits = member.call(|resource| resource.has_committed(txn))?.is_some();
+        }
         Ok(())
     }
 

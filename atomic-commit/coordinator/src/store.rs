@@ -55,6 +55,10 @@ pub(crate) enum Change<O, F> {
     Decision(TxnId, Decision),
     /// The operator has accepted that this resource lost its last commit, so recovery stops checking for it.
     LossAccepted(String),
+    /// The resource may lack its last commit.
+    Unconfirmed(String),
+    /// The resource has acknowledged its last commit.
+    Confirmed(String),
 }
 
 impl<O: Data, F: Data> State<O, F> {
@@ -64,6 +68,10 @@ impl<O: Data, F: Data> State<O, F> {
 
     pub(crate) fn entry(&self, resource: &str, txn: TxnId) -> Option<Entry> {
         self.ledgers.get(resource)?.find(txn)
+    }
+
+    pub(crate) fn last_commit(&self, resource: &str) -> Option<TxnId> {
+        self.ledgers.get(resource)?.last_commit
     }
 
     fn apply(&mut self, change: Change<O, F>) {
@@ -90,6 +98,8 @@ impl<O: Data, F: Data> State<O, F> {
                 }
             }
             Change::LossAccepted(name) => self.ledgers.entry(name).or_default().last_commit = None,
+            Change::Unconfirmed(name) => self.ledgers.entry(name).or_default().is_unconfirmed = true,
+            Change::Confirmed(name) => self.ledgers.entry(name).or_default().is_unconfirmed = false,
         }
     }
 }

@@ -179,6 +179,11 @@ fn start(world: &Rc<RefCell<World>>, folder: &TempDir, databases: [&'static str;
         Ok(()) => log("Recovered", json!([])),
         Err(Error::InDoubt { name, .. }) => log("ReportsDoubt", json!([name])),
         Err(Error::LostCommit { name, .. }) => log("ReportsLoss", json!([name])),
+        // The spec has no acknowledgements, and lets a database without a journal go on.
+        Err(Error::UnconfirmedCommit { name, .. }) => {
+            assert!(!world.borrow().has_journal);
+            _ = coordinator.accept_loss(&name);
+        }
         Err(error) => assert!(matches!(error, Error::Resource { .. }), "{error}"),
     }
 }

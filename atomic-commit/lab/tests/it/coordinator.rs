@@ -33,6 +33,17 @@ pub(crate) fn assert_ended(databases: &[Database], value: i64, has_committed: bo
     }
 }
 
+/// After step 3, the commit has taken effect and its acknowledgement is lost.
+fn recover_after(step: usize, coordinator: &mut Coordinator<Database>, failed: &str) {
+    if step == 3 {
+        assert!(
+            matches!(coordinator.recover(), Err(Error::UnconfirmedCommit { name, .. }) if name == failed)
+        );
+        coordinator.accept_loss(failed).unwrap();
+    }
+    coordinator.recover().unwrap();
+}
+
 #[test]
 fn a_kill_at_any_step_ends_as_the_log_says() {
     let (folder, databases) = (tempdir().unwrap(), <[Database; 2]>::default());
@@ -50,6 +61,7 @@ fn a_kill_at_any_step_ends_as_the_log_says() {
             matches!(coordinator.latest(), Some((latest, Outcome::Committed(_))) if latest == number);
         assert_eq!(has_committed, step >= 2);
         assert_ended(&databases, value, has_committed);
+        recover_after(step, &mut coordinator, NAMES[value as usize % 2]);
     }
 }
 
@@ -72,7 +84,7 @@ fn an_error_aborts_before_the_decision_and_is_repaired_after_it() {
             drop(coordinator);
             coordinator = open(folder.path(), NAMES, &databases).unwrap();
         }
-        coordinator.recover().unwrap();
+        recover_after(step, &mut coordinator, "west");
         assert_ended(&databases, value, step >= 2);
     }
 }

@@ -80,6 +80,10 @@ fn after_a_wrong_address(
 ) -> (Coordinator<Database>, TxnId) {
     let txn = commit_half(start(folder, databases), &databases[1], 0);
     let mut misled = start(folder, &[databases[0].clone(), Database::default()]);
+    assert!(
+        matches!(misled.execute([("west", 1)]), Err(Error::UnconfirmedCommit { txn: it, .. }) if it == txn)
+    );
+    misled.accept_loss("west").unwrap();
     for value in 1..=transactions {
         commit(&mut misled, value);
         assert!(misled.execute([("east", -value)]).is_ok());
@@ -180,6 +184,17 @@ fn a_standby_gets_a_commit_that_the_primary_had_confirmed() {
 }
 
 #[test]
+fn a_standby_that_shows_an_earlier_transaction_is_known_to_be_behind() {
+    let (folder, mut databases) = (tempdir().unwrap(), <[Database; 2]>::default());
+    commit_half(start(&folder, &databases), &databases[1], 1);
+    let standby = databases[1].standby();
+    commit(&mut start(&folder, &databases), 2);
+
+    databases[1] = standby;
+    assert!(matches!(start(&folder, &databases).recover(), Err(Error::UnconfirmedCommit { .. })));
+}
+
+#[test]
 fn a_lost_commit_is_reported_until_it_is_accepted() {
     let (folder, mut databases) = (tempdir().unwrap(), with_journals());
     let standby = databases[1].standby();
@@ -217,7 +232,12 @@ fn check_random_mishaps(seed: u64) -> usize {
         let fault = if draws.below(2) == 0 { Fault::Error } else { Fault::Kill };
         fail_at(&databases[draws.below(2) as usize], draws.below(12) as usize, fault);
         _ = catch_unwind(AssertUnwindSafe(|| {
-            start(folder, &databases).execute([("east", value), ("west", value)])
+            let mut coordinator = start(folder, &databases);
+            // These databases lose nothing, so an operator would excuse each missing acknowledgement.
+            while let Err(Error::UnconfirmedCommit { name, .. }) = coordinator.recover() {
+                coordinator.accept_loss(&name)?;
+            }
+            coordinator.execute([("east", value), ("west", value)])
         }));
 
         let misled = start(folder, &<[Database; 2]>::default());
