@@ -1,7 +1,7 @@
 //! The accounts of one PostgreSQL database, as a resource.
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 use synod_atomic_commit_coordinator::{Resource, TxnId, Vote};
 use tokio_postgres::{Config, Error, error::SqlState};
@@ -51,7 +51,7 @@ impl Bank {
     /// no escapes.
     ///
     /// The server may still execute the command after a timeout or a kill. The lock makes `in_doubt` wait for
-    /// that.
+    /// that. Its `SELECT` also fails after a failed statement, where `PREPARE` would silently roll back.
     fn run(&mut self, command: &str, txn: TxnId) -> Result<()> {
         self.with_session(|bank, session| {
             session.execute(&bank.advisory("lock_shared"))?;
@@ -112,6 +112,10 @@ impl Resource for Bank {
 
     fn in_doubt(&mut self) -> Result<Vec<TxnId>> {
         let session = Session::connect(&self.config, self.timeout)?;
+        // A standby lists no prepared transactions, although its primary may have some.
+        let is_standby: bool = session.query("SELECT pg_is_in_recovery()", &[])?[0].try_get(0)?;
+        ensure!(!is_standby, "the server is a standby; give the primary's address, or promote the standby");
+
         session
             .execute(&self.advisory("xact_lock"))
             .context("waiting for the command of an earlier session to end")?;
