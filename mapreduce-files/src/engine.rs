@@ -20,6 +20,7 @@ use synod_protocol::{Answer, Caller, ClientId, Effect, Effects, Input, NodeId, T
 
 use crate::{
     error::Error,
+    formats::not_text,
     job::{Options, Progress, Runner},
     plan::{Part, Tasks},
     process::{Process, WorkerEvent, WorkerOutput, describe_exit},
@@ -201,13 +202,13 @@ impl<'a> Engine<'a> {
                 Ok(None)
             }
             WorkerOutput::WorkerLine(WorkerLine::Nul(path, offset)) => {
-                if self.binary_files.insert(path.clone()) && !self.allows_binary {
-                    eprintln!(
-                        "warning: {}: byte {offset} is NUL, so the file may have binary data, which is read as \
-                         text; --allow-binary turns this warning off",
-                        path.display()
-                    );
+                if !self.allows_binary {
+                    return Err(not_text(
+                        &path,
+                        &format!("byte {offset} is NUL, so it seems to have binary data"),
+                    ));
                 }
+                self.binary_files.insert(path);
                 Ok(None)
             }
             WorkerOutput::WorkerLine(WorkerLine::Failed(why)) => Err(Error::Worker(why)),

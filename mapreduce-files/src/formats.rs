@@ -194,20 +194,26 @@ pub(crate) fn check_text(path: &Path, head: &[u8], outer: Option<Packing>) -> Re
         "it begins like UTF-16, but its line feeds are single bytes: convert it to UTF-8 with `iconv`".into()
     } else if is_binary(head) {
         "it is binary data, and jobs read lines of text: convert it, or leave it out".into()
+    } else if let Some(doubt) = doubt(head) {
+        doubt.into()
     } else {
         return Ok(());
     };
-    Err(Error::Usage(format!("{}: {why}; --allow-binary reads its bytes as they are", path.display())))
+    Err(not_text(path, &why))
 }
 
-/// Returns a warning about bytes that have passed [`check_text`], if they are unlike text in ASCII and the
-/// encodings that extend it. These signs are too weak for a refusal.
-pub(crate) fn doubt(head: &[u8]) -> Option<&'static str> {
+/// Builds the refusal of an input that `--allow-binary` would read.
+pub(crate) fn not_text(path: &Path, why: &str) -> Error {
+    Error::Usage(format!("{}: {why}; --allow-binary reads its bytes as they are", path.display()))
+}
+
+/// Says why the bytes are unlike text in ASCII and the encodings that extend it, if they are.
+fn doubt(head: &[u8]) -> Option<&'static str> {
     if head.len() < 16 || is_utf8(head) {
         return None;
     }
     if is_ebcdic(head) {
-        return Some("it may be EBCDIC, which `iconv -f IBM037 -t UTF-8 FILE` converts");
+        return Some("it seems to be EBCDIC, which `iconv -f IBM037 -t UTF-8 FILE` converts");
     }
 
     // One in 16 random bytes is a control character that neither separates fields nor drives a terminal.
@@ -216,7 +222,7 @@ pub(crate) fn doubt(head: &[u8]) -> Option<&'static str> {
     let repeats = head.iter().filter(|byte| **byte == middle).count();
     let is_filler = !middle.is_ascii() && repeats * 4 >= head.len() * 3 && !head.contains(&b'\n');
     if rare * 64 >= head.len() || is_filler {
-        return Some("it may be binary data, which is read as text");
+        return Some("it seems to be binary data: convert it, or leave it out");
     }
     None
 }
@@ -381,13 +387,14 @@ mod tests {
     }
 
     #[test]
-    fn noise_and_ebcdic_are_doubted_but_legacy_text_is_not() {
+    fn noise_and_ebcdic_are_refused_but_legacy_text_is_not() {
         for (head, says) in [
             (&[0xFF; 5_000][..], "binary data"),
             (b"\xF5\xB1e\"JX\xB7\x91\xDFj\xF1\xD80>a\xCD\xC4\xBB\x86\xC3\xD1\xC4'\x10<4LA", "binary data"),
             (b"\xC1\x95\x40\x85\x99\x99\x96\x99\x40\x89\x95\x40\x93\x89\x95\x85\x40\xF1\x4B\x25", "EBCDIC"),
         ] {
-            assert!(doubt(head).is_some_and(|doubt| doubt.contains(says)), "{head:?}");
+            let error = check_text(Path::new("file"), head, None).expect_err(says).to_string();
+            assert!(error.contains(says), "{error}");
         }
         for (encoding, text) in [
             ("Latin-1", &b"caf\xE9 cr\xE8me\r\n"[..]),

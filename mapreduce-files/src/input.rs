@@ -2,8 +2,7 @@
 //!
 //! A folder is read as in Hadoop and Spark. Names that begin with a dot or an underscore are skipped, because
 //! these tools put `_SUCCESS` and `.part-00000.crc` beside their output. A file counts once, even if a link
-//! in the same folder points to it. Dangling links are skipped. A file that several inputs lead to is read
-//! for each of them, as in Hadoop, with a warning.
+//! in the same folder points to it.
 use std::{
     collections::{HashMap, HashSet},
     fs,
@@ -18,9 +17,8 @@ const STDIN: &str = "-";
 #[derive(Debug, Default)]
 pub(crate) struct Listing {
     pub(crate) files: Vec<InputFile>,
-    /// The number of entries that were skipped because of their names, and the number of dangling links.
+    /// The number of entries that were skipped because of their names.
     pub(crate) hidden: u64,
-    pub(crate) dangling: u64,
     /// The number of links to a file or folder that is read under another name.
     pub(crate) duplicates: u64,
 }
@@ -28,7 +26,7 @@ pub(crate) struct Listing {
 /// Lists the files of all inputs. The files of a folder are sorted by name.
 ///
 /// # Errors
-/// Fails if an input cannot be read, or is neither a file nor a folder.
+/// Fails if an input cannot be read, or is neither a file nor a folder, or if two inputs lead to one file.
 pub(crate) fn files(inputs: &[PathBuf]) -> Result<Listing, Error> {
     if inputs.iter().filter(|input| is_stdin(input)).count() > 1 {
         return Err(Error::Usage("standard input can be read only once".into()));
@@ -49,32 +47,28 @@ pub(crate) fn files(inputs: &[PathBuf]) -> Result<Listing, Error> {
         }
     }
     if inputs.len() > 1 {
-        warn_of_repeats(&listing.files);
+        refuse_repeats(&listing.files)?;
     }
     Ok(listing)
 }
 
-/// Prints one warning for all files that are listed more than once.
-fn warn_of_repeats(files: &[InputFile]) {
+/// Refuses a file that is listed twice, because its lines would count twice.
+fn refuse_repeats(files: &[InputFile]) -> Result<(), Error> {
     let mut names = HashMap::new();
-    let mut repeats = Vec::new();
     for InputFile { path, .. } in files {
         if !is_stdin(path)
             && let Ok(target) = fs::canonicalize(path)
             && let Some(earlier) = names.insert(target, path)
         {
-            repeats.push((earlier, path));
+            let alias =
+                if earlier == path { String::new() } else { format!(", also as {}", earlier.display()) };
+            return Err(Error::Usage(format!(
+                "{}: two inputs lead to this file{alias}, so its lines would count twice: leave one out",
+                path.display()
+            )));
         }
     }
-
-    let Some((earlier, path)) = repeats.first() else { return };
-    let alias = if earlier == path { String::new() } else { format!(", also as {}", earlier.display()) };
-    let others =
-        if repeats.len() > 1 { format!(" ({} repeats in all)", repeats.len()) } else { String::new() };
-    eprintln!(
-        "warning: {} is read twice{alias}, because two inputs lead to it{others}: leave one out to read it once",
-        path.display()
-    );
+    Ok(())
 }
 
 pub(crate) fn is_stdin(path: &Path) -> bool {
@@ -137,8 +131,10 @@ impl Folder {
             let metadata = if kind.is_symlink() { fs::metadata(&path) } else { entry.metadata() };
             let metadata = match metadata {
                 Err(error) if kind.is_symlink() && error.kind() == ErrorKind::NotFound => {
-                    listing.dangling += 1;
-                    continue;
+                    let path = path.display();
+                    return Err(Error::Usage(format!(
+                        "{path}: the link's target is missing: restore it, or delete the link"
+                    )));
                 }
                 metadata => metadata.map_err(Error::file(&path))?,
             };

@@ -34,7 +34,8 @@ pub struct Options {
     pub argument: Vec<u8>,
     /// The number of worker processes, from 1 to 256. The default is 2.
     pub workers: u32,
-    /// How many parts the output has. `None`: as many as there are workers.
+    /// How many parts the output has. `None` means two for a [`Program`], and one for a streaming job, whose
+    /// reducer may look at all keys.
     pub reducers: Option<u32>,
     /// How many bytes each worker may use for the pairs that it sorts.
     pub memory: usize,
@@ -62,10 +63,6 @@ impl Options {
             kill_at: BTreeSet::new(),
             stop: Arc::default(),
         }
-    }
-
-    fn reducers(&self) -> u32 {
-        self.reducers.unwrap_or(self.workers)
     }
 }
 
@@ -104,12 +101,11 @@ pub struct Progress {
 pub struct Runner {
     /// The inputs, the output and the workers.
     pub options: Options,
-    /// How many lines and keys that make a function panic may be skipped in all. One more fails the job, so 0
-    /// turns skipping off. The default is 100. A streaming job never skips.
+    /// How many lines and keys that make a function panic may be skipped in all. One more fails the job. The
+    /// default is 0. A streaming job never skips.
     pub max_skipped: u64,
-    /// Whether input that looks like binary data is read as lines, as with `--allow-binary`. By default it is
-    /// refused, or gets a warning on stderr if the signs are weak. A known binary format still gets a
-    /// warning.
+    /// Whether input that does not look like lines of text is read all the same, as with `--allow-binary`. By
+    /// default it is refused.
     pub allows_binary: bool,
 }
 
@@ -126,7 +122,7 @@ pub struct Summary {
 impl Runner {
     /// Returns a runner with the default settings.
     pub fn new(options: Options) -> Runner {
-        Runner { options, max_skipped: 100, allows_binary: false }
+        Runner { options, max_skipped: 0, allows_binary: false }
     }
 
     /// Runs a job of Rust functions.
@@ -152,21 +148,16 @@ impl Runner {
 }
 
 /// Runs a job. The folder `out` then has `part-00000`, `part-00001` and so on, or, after an error, nothing.
-/// Each skipped record gets a warning on stderr; a [`Runner`] returns them instead.
 ///
 /// # Errors
-/// Fails if the input cannot be read, the output cannot be written, or the program repeatedly crashes its
-/// workers. It also fails if there are more than 100 bad records, or skipping them leaves nothing.
+/// Fails if the input cannot be read, the output cannot be written, a record makes a function panic twice, or
+/// the program repeatedly crashes its workers.
 pub fn run(
     program: &dyn Program,
     options: &Options,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Report, Error> {
-    let Summary { report, skipped } = Runner::new(options.clone()).run(program, progress)?;
-    for skipped in skipped {
-        eprintln!("warning: skipped {skipped}");
-    }
-    Ok(report)
+    Ok(Runner::new(options.clone()).run(program, progress)?.report)
 }
 
 /// Runs a job whose functions are two programs: see [`Commands`].
@@ -178,7 +169,7 @@ pub fn run_commands(
     options: &Options,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Report, Error> {
-    if options.reducers() == 0 {
+    if options.reducers == Some(0) {
         return Err(Error::Usage("0 parts of the output: the number must be from 1 to 10000".into()));
     }
     run_streaming(&commands.clone().into(), options, progress)
@@ -219,11 +210,7 @@ fn run_work(work: Work<'_>, runner: &Runner, progress: &mut dyn FnMut(Progress))
     folder.clean_up(result.is_ok());
 
     let mut summary = result?;
-    let left_out = [
-        ("hidden_files", listing.hidden),
-        ("dangling_links", listing.dangling),
-        ("duplicate_links", listing.duplicates),
-    ];
+    let left_out = [("hidden_files", listing.hidden), ("duplicate_links", listing.duplicates)];
     let left_out = left_out.into_iter().filter(|(_, count)| *count > 0);
     summary.report.finished.counters.extend(left_out.map(|(name, count)| (name.to_owned(), count)));
     summary.report.took = began.elapsed();
@@ -242,11 +229,15 @@ fn run_in(
     let ends = if matches!(work, Work::Functions(_)) { Ends::Unix } else { Ends::Any };
     unpack(&mut files, &scratch, runner, ends)?;
 
-    let reducers = options.reducers();
+    // The default ignores the number of workers, so that every machine writes the same files.
+    let reducers = options.reducers.unwrap_or(if matches!(work, Work::Functions(_)) { 2 } else { 1 });
     let (code, order, pieces) = match work {
         Work::Functions(program) => {
             let code = Code::Functions { program: program.name().into(), argument: options.argument.clone() };
-            (code, program.partition(), splits::by_size(&files, options.workers))
+            // A combiner sees where a task ends, as when it rounds a sum, so its tasks are the same on every
+            // machine. Other functions cannot tell.
+            let tasks = if program.combiner().is_some() { 8 } else { 4 * options.workers };
+            (code, program.partition(), splits::by_size(&files, tasks))
         }
         Work::Programs(streaming) => {
             let streaming = ship(streaming, &scratch)?;
@@ -254,9 +245,6 @@ fn run_in(
             // parts.
             let max = if reducers == 0 { MAX_PARTS.into() } else { MAX_TASKS };
             let pieces = streaming.splits.by_file(&files, max, options.memory / 2)?;
-            if let Some(note) = streaming.splits.note_on_headers(&files, &pieces) {
-                eprintln!("note: {note}");
-            }
             (Code::Programs(Box::new(streaming)), Partition::Hash, pieces)
         }
     };
@@ -313,8 +301,9 @@ fn check(options: &Options, may_map_only: bool) -> Result<(), Error> {
     if !(1..=256).contains(workers) {
         return usage(format!("{workers} workers: the number must be from 1 to 256"));
     }
-    let reducers = options.reducers();
-    if !(u32::from(!may_map_only)..=MAX_PARTS).contains(&reducers) {
+    if let Some(reducers) = options.reducers
+        && !(u32::from(!may_map_only)..=MAX_PARTS).contains(&reducers)
+    {
         return usage(format!("{reducers} parts of the output: the number must be from 1 to {MAX_PARTS}"));
     }
     if !(1 << 20..=2 << 30).contains(memory) {

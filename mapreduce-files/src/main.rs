@@ -12,7 +12,7 @@ impl Program for Lengths {
         "lengths"
     }
 
-    /// `map` may panic. The job then skips the line, and reports it.
+    /// `map` may panic. The job then fails, and names the line.
     fn map(&self, record: &Record<'_>, out: &mut Buffer<'_>) {
         let length = u16::try_from(record.line.len()).expect("no line is longer than 65,535 bytes");
         out.emit(format!("{length:5}").as_bytes(), &1u64.to_le_bytes());
@@ -36,9 +36,7 @@ fn main() -> ExitCode {
         return ExitCode::from(2);
     };
     match run(&Lengths, &Options::new(words, out), &mut |_| ()) {
-        Ok(Report { finished, .. }) => {
-            println!("{} lines, {} skipped", finished.counters["lines"], finished.skipped.len());
-        }
+        Ok(Report { finished, .. }) => println!("{} lines", finished.counters["lines"]),
         Err(error) => {
             eprintln!("error: {error}");
             return ExitCode::FAILURE;

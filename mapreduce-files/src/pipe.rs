@@ -63,13 +63,7 @@ impl Command<'_> {
 
     /// Returns a hint about the arguments of a program that has failed.
     fn argument_hint(&self) -> Option<String> {
-        let arguments = self.words.get(1..)?;
-        match arguments.iter().find(|word| ["|", "||", "&&", "<", ">", ">>"].contains(&word.as_str())) {
-            Some(sign) => Some(format!(
-                "; no shell reads the command, so `{sign}` was an argument: for a shell, write `bash -o pipefail -c '…'`"
-            )),
-            None => arguments.iter().find_map(|word| self.missing_file_hint(word)),
-        }
+        self.words.iter().skip(1).find_map(|word| self.missing_file_hint(word))
     }
 }
 

@@ -8,8 +8,8 @@ pub trait Program: Send + Sync {
     /// Returns the name by which users and workers select the job, such as `wordcount`.
     fn name(&self) -> &'static str;
 
-    /// Emits any number of pairs for a line. A line that makes it panic twice is skipped (§4.6), within
-    /// [`Runner::max_skipped`](crate::Runner::max_skipped).
+    /// Emits any number of pairs for a line. A line that makes it panic twice fails the job, unless
+    /// [`Runner::max_skipped`](crate::Runner::max_skipped) lets it be skipped (§4.6).
     fn map(&self, record: &Record<'_>, out: &mut Buffer<'_>);
 
     /// Writes the output for a key and its values. Keys come in the order of their bytes.

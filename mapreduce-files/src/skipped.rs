@@ -1,4 +1,4 @@
-//! Records that make a function panic are skipped (§4.6), up to a limit, and are named to the user.
+//! Records that make a function panic are named to the user, and are skipped (§4.6) up to the user's limit.
 use std::{any::Any, collections::BTreeMap, fmt, path::PathBuf};
 
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,4 @@
 //! Divides the input among map tasks. A line belongs to the piece in which it begins.
-use std::path::Path;
-
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -43,13 +41,15 @@ pub(crate) const MAX_TASKS: u64 = 256;
 /// files are small or large.
 const OPEN_COST: u64 = 1 << 14;
 
-/// Cuts the concatenation of all files into pieces of equal size. This is for functions, which see one line
-/// at a time.
-pub(crate) fn by_size(files: &[InputFile], workers: u32) -> Vec<Vec<Cut>> {
+/// Joined files fill a task up to this size, unless the job sets another.
+const JOINED_BYTES: u64 = 128 << 20;
+
+/// Cuts the concatenation of all files into the `wanted` number of equal tasks, if each then has 1 to 64 MiB.
+/// This is for functions, which see one line at a time.
+pub(crate) fn by_size(files: &[InputFile], wanted: u32) -> Vec<Vec<Cut>> {
     let weight = |file: &InputFile| if file.length == 0 { 0 } else { file.length + OPEN_COST };
     let total: u64 = files.iter().map(weight).sum();
-    // The aim is four tasks for each worker, of 1 to 64 MiB each.
-    let size = total.div_ceil(u64::from(workers * 4)).clamp(1 << 20, 64 << 20).max(total.div_ceil(MAX_TASKS));
+    let size = total.div_ceil(u64::from(wanted)).clamp(1 << 20, 64 << 20).max(total.div_ceil(MAX_TASKS));
     let mut tasks = vec![Vec::new(); total.div_ceil(size) as usize];
     let mut begins = 0;
     for (file, input) in (0..).zip(files) {
@@ -70,17 +70,17 @@ pub(crate) fn by_size(files: &[InputFile], workers: u32) -> Vec<Vec<Cut>> {
     tasks
 }
 
-/// How a job with programs divides its input. The numbers do not depend on the machine, because a program may
-/// print something for each piece that it reads, and the output must be the same everywhere.
+/// How a job with programs divides its input. By default each mapper reads one whole file, because it may
+/// skip a header or count lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Splits {
     /// The approximate number of pieces.
     pub pieces: u32,
-    /// The minimum length of a piece. A very large number keeps every file whole.
+    /// The minimum length of a piece.
     pub at_least: u64,
     /// The maximum length of a piece.
-    pub at_most: u64,
+    pub at_most: Option<u64>,
     /// Whether packed files are cut as well. Hadoop does not: a mapper reads the whole of a packed file.
     pub cuts_packed: bool,
     /// Whether all pieces of a task go to one mapper, as with Hadoop's `CombineTextInputFormat`. This is for
@@ -93,28 +93,11 @@ pub struct Splits {
 
 impl Default for Splits {
     fn default() -> Splits {
-        Splits {
-            pieces: 32,
-            at_least: 1 << 20,
-            at_most: 64 << 20,
-            cuts_packed: true,
-            joins_files: false,
-            lines: None,
-        }
+        Splits { pieces: 1, at_least: 1, at_most: None, cuts_packed: true, joins_files: false, lines: None }
     }
 }
 
 impl Splits {
-    /// Hadoop's defaults.
-    pub const HADOOP: Splits = Splits {
-        pieces: 2,
-        at_least: 1,
-        at_most: 128 << 20,
-        cuts_packed: false,
-        joins_files: false,
-        lines: None,
-    };
-
     /// Splits the input of a streaming job. Each file gets its own pieces, even an empty one, because its
     /// mapper may print something all the same. There are at most `max` tasks: with more pieces than that,
     /// neighbours share one.
@@ -129,7 +112,7 @@ impl Splits {
     ) -> Result<Vec<Vec<Cut>>, Error> {
         let total: u64 = files.iter().map(|file| file.length).sum();
         let wanted = if self.joins_files { u64::MAX } else { total / u64::from(self.pieces.max(1)) };
-        let size = wanted.min(self.at_most).max(self.at_least).max(1);
+        let size = wanted.min(self.at_most.unwrap_or(u64::MAX)).max(self.at_least).max(1);
         let mut pieces = Vec::new();
         for (file, input) in (0..).zip(files) {
             let ends = match self.lines {
@@ -142,33 +125,7 @@ impl Splits {
                 from = to;
             }
         }
-        Ok(self.group(pieces, size, max))
-    }
-
-    /// Returns a note if the mappers of these tasks do not each read one whole table. Most mappers of a table
-    /// take their first line for its header.
-    pub(crate) fn note_on_headers(&self, files: &[InputFile], tasks: &[Vec<Cut>]) -> Option<String> {
-        let path = |cut: &Cut| &files[cut.file as usize].path;
-        if self.joins_files {
-            let mut followers = tasks.iter().flat_map(|cuts| cuts.iter().skip(1));
-            if let Some(cut) = followers.find(|cut| cut.from == 0 && is_table(path(cut))) {
-                return Some(format!(
-                    "{} follows another file in its mapper's input, so a header would be read as a row: if it \
-                     has one, leave out CombineTextInputFormat",
-                    path(cut).display()
-                ));
-            }
-        }
-
-        let cut = tasks.iter().flatten().find(|cut| cut.from > 0 && is_table(path(cut)))?;
-        let remedy = match self.lines {
-            Some(_) => "drop a header only where mapreduce_map_input_start is 0",
-            None => "-D mapreduce.input.fileinputformat.split.minsize=999999999999 keeps files whole",
-        };
-        Some(format!(
-            "{} is split among several mappers, so one that drops its first line as a header loses a row: {remedy}",
-            path(cut).display()
-        ))
+        Ok(self.group(pieces, max))
     }
 
     /// Returns where the pieces of a file end.
@@ -189,11 +146,11 @@ impl Splits {
 
     /// Assigns the pieces to tasks: one each, unless files are joined or there would be more than `max`
     /// tasks.
-    fn group(&self, pieces: Vec<Cut>, size: u64, max: u64) -> Vec<Vec<Cut>> {
+    fn group(&self, pieces: Vec<Cut>, max: u64) -> Vec<Vec<Cut>> {
         let weight = |piece: &Cut| piece.to - piece.from + OPEN_COST;
         let all: u64 = pieces.iter().map(weight).sum();
-        // Joined files fill a task up to the longest piece.
-        let tasks = if self.joins_files { all.div_ceil(size.max(OPEN_COST)) } else { pieces.len() as u64 };
+        let joined = self.at_most.unwrap_or(JOINED_BYTES).max(self.at_least).max(OPEN_COST);
+        let tasks = if self.joins_files { all.div_ceil(joined) } else { pieces.len() as u64 };
         // This is the weight that one task takes. With 0, each piece gets a task of its own.
         let per_task = if self.joins_files || tasks > max { all.div_ceil(tasks.clamp(1, max)) } else { 0 };
         let mut grouped: Vec<Vec<Cut>> = Vec::new();
@@ -210,12 +167,6 @@ impl Splits {
         }
         grouped
     }
-}
-
-/// Returns whether the name is that of a CSV or TSV file. It may have further extensions, as `a.csv.gz` does.
-fn is_table(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
-    name.split('.').skip(1).any(|extension| matches!(extension, "csv" | "tsv"))
 }
 
 /// Returns the offset after every `lines` lines, and the end of the file.
@@ -272,11 +223,11 @@ mod tests {
     fn every_byte_is_read_once() {
         for lengths in [&[][..], &[0], &[1], &[5 << 20], &[1 << 30, 3, 0, 7 << 20], &[10; 1_000]] {
             let files = files(lengths);
-            for workers in [1, 3, 256] {
-                covers(&by_size(&files, workers), &files);
+            for tasks in [4, 12, 1_024] {
+                covers(&by_size(&files, tasks), &files);
             }
-            for splits in [Splits::default(), Splits::HADOOP, Splits { joins_files: true, ..Splits::HADOOP }]
-            {
+            let whole = Splits::default();
+            for splits in [whole, Splits { pieces: 32, ..whole }, Splits { joins_files: true, ..whole }] {
                 covers(&splits.by_file(&files, MAX_TASKS, 1).expect("nothing is read"), &files);
             }
         }
@@ -293,42 +244,25 @@ mod tests {
         let many = tasks(100_000);
         assert!(many.len() <= 256 && many.len() > 200, "{}", many.len());
         assert!(many.iter().all(|pieces| pieces.len() <= 500));
-        assert!(by_size(&files(&vec![10; 100_000]), 2).len() > 8, "opening files takes time, too");
+        assert!(by_size(&files(&vec![10; 100_000]), 8).len() > 8, "opening files takes time, too");
     }
 
     #[test]
-    fn a_table_that_is_split_or_joined_gets_a_note() {
-        let note = |splits: Splits, names: &[&str], length: u64| {
-            let files: Vec<_> =
-                names.iter().map(|name| InputFile { path: name.into(), length, copy: None }).collect();
-            let tasks = splits.by_file(&files, MAX_TASKS, 1).expect("nothing is read");
-            splits.note_on_headers(&files, &tasks).unwrap_or_default()
-        };
-        let joined = Splits { joins_files: true, ..Splits::HADOOP };
-        assert!(note(Splits::HADOOP, &["a.csv"], 100).starts_with("a.csv is split"));
-        assert!(note(Splits::default(), &["a.TSV.gz"], 4 << 20).starts_with("a.TSV.gz is split"));
-        assert!(note(joined, &["a.csv", "b.csv"], 100).starts_with("b.csv follows another file"));
-
-        assert_eq!(note(Splits::HADOOP, &["a.log"], 100), "");
-        assert_eq!(note(Splits { at_least: u64::MAX, ..Splits::HADOOP }, &["a.csv"], 100), "");
-        assert_eq!(note(joined, &["a.csv"], 100), "");
-        // These files share tasks, but each has its own mapper.
-        assert_eq!(note(Splits::default(), &["a.csv"; 1_000], 100), "");
-    }
-
-    #[test]
-    fn files_are_cut_as_hadoop_cuts_them() {
+    fn files_are_cut_only_on_request_and_as_hadoop_cuts_them() {
         let by_file = |splits: Splits, files: &[InputFile]| {
             splits.by_file(files, MAX_TASKS, 1).expect("nothing is read").concat()
         };
         let cuts = |splits: Splits, lengths: &[u64]| {
             by_file(splits, &files(lengths)).iter().map(|it| it.to - it.from).collect::<Vec<_>>()
         };
-        assert_eq!(cuts(Splits::HADOOP, &[100]), [50, 50]);
-        assert_eq!(cuts(Splits::HADOOP, &[10, 10, 10, 0]), [10, 10, 10, 0]);
-        assert_eq!(cuts(Splits::HADOOP, &[300 << 20]), [128 << 20, 128 << 20, 44 << 20]);
-        assert_eq!(cuts(Splits { at_least: u64::MAX, ..Splits::HADOOP }, &[300 << 20]), [300 << 20]);
+        assert_eq!(cuts(Splits::default(), &[1 << 40, 100]), [1 << 40, 100]);
+
+        let hadoop = Splits { pieces: 2, at_most: Some(128 << 20), cuts_packed: false, ..Splits::default() };
+        assert_eq!(cuts(hadoop, &[100]), [50, 50]);
+        assert_eq!(cuts(hadoop, &[10, 10, 10, 0]), [10, 10, 10, 0]);
+        assert_eq!(cuts(hadoop, &[300 << 20]), [128 << 20, 128 << 20, 44 << 20]);
+        assert_eq!(cuts(Splits { at_least: u64::MAX, ..hadoop }, &[300 << 20]), [300 << 20]);
         let packed = InputFile { copy: Some("copy".into()), ..files(&[100]).remove(0) };
-        assert_eq!(by_file(Splits::HADOOP, &[packed]).len(), 1);
+        assert_eq!(by_file(hadoop, &[packed]).len(), 1);
     }
 }

@@ -86,10 +86,9 @@ impl Commands {
     pub const TIMEOUT: u64 = 600;
 
     /// Parses two command lines. Quotes and backslashes work as in a shell, and no other shell syntax does.
-    /// A `|` or a redirection outside quotes gets a warning on stderr.
     ///
     /// # Errors
-    /// Fails if a quote is not closed, or a command is empty.
+    /// Fails if a quote is not closed, a command is empty, or a `|` or a redirection stands outside quotes.
     pub fn parse(mapper: &str, reducer: &str) -> Result<Commands, Error> {
         let mapper = words("mapper", mapper)?;
         let reducer = words("reducer", reducer)?;
@@ -108,11 +107,11 @@ pub(crate) fn words(what: &str, command: &str) -> Result<Vec<String>, Error> {
     // A script that ignores its arguments would succeed without the rest of the pipeline.
     if let Some(sign) = shell_operator(command) {
         let quoted = shlex::try_quote(command).unwrap_or_default();
-        eprintln!(
-            "warning: no shell reads the {what}, so `{sign}` is passed to `{}` as text: for a shell, write \
+        return Err(Error::Usage(format!(
+            "no shell reads the {what}, so `{sign}` would be passed to `{}` as text: for a shell, write \
              `bash -o pipefail -c {quoted}`; if the text is meant, put it in quotes",
             words[0]
-        );
+        )));
     }
     Ok(words)
 }
@@ -144,7 +143,7 @@ impl Streaming {
     /// [`Commands::parse`].
     ///
     /// # Errors
-    /// Fails if a quote is not closed, or the command is empty.
+    /// The same as [`Commands::parse`].
     pub fn new(mapper: &str) -> Result<Streaming, Error> {
         let commands =
             Commands { mapper: words("mapper", mapper)?, reducer: Vec::new(), timeout: Commands::TIMEOUT };

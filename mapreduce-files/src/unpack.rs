@@ -20,10 +20,10 @@ use std::{
 use crate::{
     decoders::decoder,
     error::Error,
-    formats::{HEAD, Packing, check_signature, check_text, doubt},
+    formats::{HEAD, Packing, check_signature, check_text, not_text},
     input::is_stdin,
     job::Runner,
-    lines::Ends,
+    lines::{Ends, each_line},
     plan::InputFile,
 };
 
@@ -90,40 +90,65 @@ fn unpack_one(file: &mut InputFile, to: PathBuf, runner: &Runner, ends: Ends) ->
     };
 
     check_head(path, &head, layers.last().copied(), runner.allows_binary)?;
-    // The line feed of a last carriage return may lie beyond the head.
-    if ends == Ends::Unix && !head.contains(&b'\n') && head.trim_ascii_end().contains(&b'\r') {
-        eprintln!(
-            "warning: {}: its lines end with a carriage return alone, so the job takes them for one line: \
-             `tr '\\r' '\\n' < FILE` converts it",
-            path.display()
-        );
-    }
-    if layers.is_empty() && !is_stdin(path) {
-        return Ok(());
+    if !layers.is_empty() || is_stdin(path) {
+        let mut text = head.as_slice().chain(text);
+        file.length = copy(&mut text, &to, stop, |at, error| broken(&layers, at, error))?;
+        file.copy = Some(to);
     }
 
-    let mut text = Cursor::new(head).chain(text);
-    let mut copy = File::create(&to).map_err(Error::file(&to))?;
+    if ends == Ends::Unix && !runner.allows_binary && has_cr_endings(file, &head, runner.options.memory / 2)?
+    {
+        let why = r"its lines end with a carriage return alone: `tr '\r' '\n' < FILE` converts it";
+        return Err(not_text(&file.path, why));
+    }
+    Ok(())
+}
+
+/// Copies a text to a file, and returns its length. `broken` explains a failed read at an offset.
+fn copy(
+    text: &mut dyn Read,
+    to: &Path,
+    stop: &AtomicBool,
+    broken: impl Fn(u64, io::Error) -> Error,
+) -> Result<u64, Error> {
+    let mut copy = File::create(to).map_err(Error::file(to))?;
     let mut chunk = vec![0; CHUNK];
-    file.length = 0;
+    let mut length = 0;
     loop {
         let read = match text.read(&mut chunk) {
-            Ok(0) => break,
+            Ok(0) => return Ok(length),
             Ok(read) => read,
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-            Err(error) => return Err(broken(&layers, file.length, error)),
+            Err(error) => return Err(broken(length, error)),
         };
         if stop.load(Ordering::Relaxed) {
             return Err(Error::Interrupted);
         }
-        copy.write_all(&chunk[..read]).map_err(Error::file(&to))?;
-        file.length += read as u64;
+        copy.write_all(&chunk[..read]).map_err(Error::file(to))?;
+        length += read as u64;
     }
-    file.copy = Some(to);
-    Ok(())
 }
 
-/// Refuses what is not text, or warns of it. `outer` is the format that `head` was unpacked from.
+/// Returns whether only carriage returns separate the first lines, which functions would take for one line.
+fn has_cr_endings(file: &InputFile, head: &[u8], longest_line: usize) -> Result<bool, Error> {
+    if head.trim_ascii_end().contains(&b'\n') {
+        return Ok(false);
+    }
+
+    let has_inner_cr = |text: &[u8]| text.trim_ascii_end().contains(&b'\r');
+    let mut is_found = has_inner_cr(head);
+    // The first line may be longer than the head.
+    if !is_found && head.len() == HEAD {
+        let inspect = |line: &[u8], _| {
+            is_found = has_inner_cr(line);
+            Ok(false)
+        };
+        each_line(file, (0, file.length), longest_line, Ends::Unix, |_, _| (), inspect)?;
+    }
+    Ok(is_found)
+}
+
+/// Refuses what is not text. `outer` is the format that `head` was unpacked from.
 fn check_head(path: &Path, head: &[u8], outer: Option<Packing>, allows_binary: bool) -> Result<(), Error> {
     if allows_binary {
         // A text may begin with a signature by chance, so there has to be a way to read it.
@@ -134,11 +159,7 @@ fn check_head(path: &Path, head: &[u8], outer: Option<Packing>, allows_binary: b
     }
 
     check_signature(path, head, outer)?;
-    check_text(path, head, outer)?;
-    if let Some(doubt) = doubt(head) {
-        eprintln!("warning: {}: {doubt}; --allow-binary turns this warning off", path.display());
-    }
-    Ok(())
+    check_text(path, head, outer)
 }
 
 /// Returns the first bytes, or all of a short text.

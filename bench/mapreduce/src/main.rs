@@ -11,7 +11,7 @@ use std::{
 
 use synod_bench_mapreduce::{write_files, write_records, write_words};
 use synod_mapreduce_files::{
-    Commands, Error, JOBS, Options, Progress, Report, run, run_commands, work_if_asked,
+    Commands, Error, JOBS, Options, Progress, Report, Streaming, run, run_streaming, work_if_asked,
 };
 
 const USAGE: &str = "usage: synod-bench-mapreduce words FILE MEGABYTES | records FILE COUNT | files FOLDER COUNT | JOB INPUT OUT [kill]";
@@ -69,7 +69,10 @@ fn job(name: &str, options: &Options, mut kills: bool) -> Result<Report, Error> 
         _ => None,
     };
     if let Some(commands) = commands {
-        return run_commands(&commands, options, progress);
+        // Both workers get map tasks and a reduce task.
+        let mut job = Streaming::from(commands);
+        job.splits.pieces = 32;
+        return run_streaming(&job, &Options { reducers: Some(2), ..options.clone() }, progress);
     }
     match JOBS.iter().find(|job| job.name() == name) {
         Some(job) => run(*job, options, progress),

@@ -145,29 +145,20 @@ fn what_is_not_built_for_hadoop_is_refused_by_name() {
     "#);
 }
 
-/// The second program of the pipeline never runs, and the first one does not mind its arguments.
+/// The mapper has the manual's recipe for a header.
 #[test]
 #[ignore = "slow"]
 #[cfg(unix)]
-fn a_pipe_in_a_command_gets_a_warning() {
-    let dir = folder("mapreduce-pipe");
-    write_file(&dir, "text", "a\n");
-    let line = "mapreduce streaming text --out out --reducers 0 --mapper";
-    let output = program(&dir, line).arg("sh -c cat | sort").output();
-    assert_snapshot!(stderr(&output), @"warning: no shell reads the mapper, so `|` is passed to `sh` as text: for a shell, write `bash -o pipefail -c 'sh -c cat | sort'`; if the text is meant, put it in quotes");
-}
-
-/// This is the recipe of the manual. Hadoop's splits cut even so small a file in two.
-#[test]
-#[ignore = "slow"]
-#[cfg(unix)]
-fn only_the_first_mapper_of_a_file_skips_a_header() {
+fn a_file_is_split_only_on_request() {
     let dir = folder("mapreduce-header");
     write_file(&dir, "sales.csv", "name,n\r\nann,1\r\nbob,2\r\ncy,3\r\ndee,4\r\n");
     write_file(&dir, "map.sh", "awk 'NR > 1 || ENVIRON[\"mapreduce_map_input_start\"] > 0'\n");
     let line = "mapreduce streaming -D stream.map.output.field.separator=, -files map.sh -mapper map.sh \
-                -numReduceTasks 0 -input sales.csv -output out";
-    assert_snapshot!(stderr_of(&dir, line, 0), @"note: sales.csv is split among several mappers, so one that drops its first line as a header loses a row: -D mapreduce.input.fileinputformat.split.minsize=999999999999 keeps files whole");
+                -numReduceTasks 0 -input sales.csv";
+    exits(&dir, &format!("{line} -output whole"), 0);
+    assert_eq!(read_file(&dir, "whole/part-00000"), "ann\t1\nbob\t2\ncy\t3\ndee\t4\n");
+
+    exits(&dir, &format!("{line} -D mapreduce.job.maps=2 -output out"), 0);
     let parts = ["out/part-00000", "out/part-00001"].map(|part| read_file(&dir, part));
     assert_eq!(parts, ["ann\t1\nbob\t2\n", "cy\t3\ndee\t4\n"]);
 }
@@ -181,15 +172,6 @@ fn binary_data_is_read_only_on_request() {
     assert_snapshot!(stderr_of(&dir, line, 2), @"error: noise: it is binary data, and jobs read lines of text: convert it, or leave it out; --allow-binary reads its bytes as they are");
     let report = prints(&dir, &format!("{line} --allow-binary"), 0);
     assert_snapshot!(lines_labelled(&report, "binary"), @"binary    1 file with NUL bytes");
-}
-
-#[test]
-#[ignore = "slow"]
-fn doubtful_input_is_read_with_a_warning() {
-    let dir = folder("mapreduce-doubtful");
-    fs::write(dir.join("erased"), [0xFF; 99]).expect("it can be written");
-    assert_snapshot!(stderr_of(&dir, "mapreduce sort erased --out a", 0), @"warning: erased: it may be binary data, which is read as text; --allow-binary turns this warning off");
-    assert_eq!(stderr_of(&dir, "mapreduce sort erased --out b --allow-binary", 0), "");
 
     write_file(&dir, "text", "PAR1\x15\n");
     assert_snapshot!(stderr_of(&dir, "mapreduce sort text --out c --allow-binary", 0), @"warning: text: it is a Parquet file, and jobs read lines of text: write its records as text first; because of --allow-binary, its bytes are read as they are");

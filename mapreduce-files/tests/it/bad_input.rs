@@ -155,17 +155,17 @@ fn a_run_that_was_cut_ends_the_job() {
     assert!(!folder.path("out").exists());
 }
 
-/// These inputs cause neither an error nor lost output: invalid UTF-8, Windows line endings with a byte order
-/// mark, a missing last terminator, and an empty file.
+/// These inputs cause neither an error nor lost output: invalid UTF-8, Windows line endings, a byte order
+/// mark, a carriage return within a line, a missing last terminator, and an empty file.
 #[test]
 fn odd_texts_are_counted() {
     let folder = Folder::new();
-    let texts: [&[u8]; 5] = [b"", b"caf\xe9 \xff\0\r\none\r\n", b"one", b"\n\n", b"\xef\xbb\xbfone\rone"];
+    let texts: [&[u8]; 5] = [b"", b"caf\xe9 \xff\r\none\rone\r\n", b"one", b"\n\n", b"\xef\xbb\xbfone"];
     for (number, text) in texts.iter().enumerate() {
         folder.write(&format!("texts/{number}"), text);
     }
     let options = folder.one_part("texts");
     let report = run_job(&WordCount, &options).expect("it is counted");
     assert_eq!(report.finished.counters["lines"], 6);
-    assert_eq!(parts(&folder.path("out")), [b"caf\xe9\t1\none\t4\n\xff\0\t1\n"]);
+    assert_eq!(parts(&folder.path("out")), [b"caf\xe9\t1\none\t4\n\xff\t1\n"]);
 }

@@ -43,32 +43,27 @@ fn each_file_counts_once_whatever_links_lead_to_it() {
     folder.write("in/b", "x\n");
     folder.write("in/z/c", "y\n");
     folder.write("elsewhere", "z\n");
-    for (link, target) in [
-        ("a", "b"),
-        ("nowhere", "gone"),
-        ("round", "."),
-        ("c", "z/c"),
-        ("d", "../elsewhere"),
-        ("e", "../elsewhere"),
-        ("f", "z"),
-    ] {
+    for (link, target) in
+        [("a", "b"), ("round", "."), ("c", "z/c"), ("d", "../elsewhere"), ("e", "../elsewhere"), ("f", "z")]
+    {
         symlink(target, folder.path("in").join(link)).expect("it can be made");
     }
     let options = folder.one_part("in");
     let report = run_job(&WordCount, &options).expect("it is counted");
     assert_eq!(parts(&options.out), [b"x\t1\ny\t1\nz\t1\n"]);
-    assert_eq!(report.finished.counters["dangling_links"], 1);
     assert_eq!(report.finished.counters["duplicate_links"], 5);
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_file_that_two_inputs_lead_to_gets_a_warning() {
+fn a_file_that_is_repeated_or_missing_is_refused() {
     let folder = Folder::new();
-    let file = folder.write("in/a", "x\n");
-    let output = Program::new(WORKER).arg(folder.path("out")).arg(folder.path("in")).arg(file).output();
-    assert_eq!(String::from_utf8_lossy(&output.stdout), "2 lines, 0 skipped\n");
-    assert_snapshot!(redacted(&String::from_utf8_lossy(&output.stderr)), @"warning: [dir]/a is read twice, because two inputs lead to it: leave one out to read it once");
+    let inputs = vec![folder.path("in"), folder.write("in/a", "x\n")];
+    let error = run_job(&WordCount, &Options { inputs, ..folder.options("in") }).expect_err("it is repeated");
+    assert_snapshot!(redacted(&error.to_string()), @"[dir]/a: two inputs lead to this file, so its lines would count twice: leave one out");
+
+    symlink("gone", folder.path("in/b")).expect("it can be made");
+    let error = run_job(&WordCount, &folder.options("in")).expect_err("it is missing");
+    assert_snapshot!(redacted(&error.to_string()), @"[dir]/b: the link's target is missing: restore it, or delete the link");
 }
 
 /// No part appears until all are complete, so the folder of a killed job shows that the job did not finish.

@@ -3,7 +3,7 @@ use std::{collections::BTreeSet, fs, io::Read};
 
 use flate2::read::MultiGzDecoder;
 use insta::assert_snapshot;
-use synod_mapreduce_files::{Error, KeyPart, Options, Report, Splits, Streaming, run_streaming};
+use synod_mapreduce_files::{Error, KeyPart, Options, Report, Streaming, run_streaming};
 use synod_tests_child::redacted;
 
 use crate::support::{Folder, WORKER, parts, text};
@@ -203,7 +203,7 @@ fn advice_about_shipped_files_can_be_followed() {
 fn the_place_of_a_failure_does_not_end_before_it_begins() {
     let folder = Folder::with_text(format!("{}\n", "x".repeat(99)));
     let mut job = job("grep x", "cat");
-    job.splits = Splits::HADOOP;
+    job.splits.pieces = 2;
     let error = stream(&job, &folder.one_part("text")).expect_err("it finds nothing").to_string();
     assert_snapshot!(redacted(&error), @"[dir]/text, lines from byte 50 to 50: `grep x` ended with exit status: 1");
 }
@@ -277,7 +277,6 @@ fn small_files_are_read_side_by_side() {
 
     // With `joins_files`, one mapper reads all four files.
     job.mapper = vec!["wc".into(), "-l".into()];
-    job.splits = Splits::HADOOP;
     job.splits.joins_files = true;
     assert_eq!(output(&job, &folder.one_part("in")).trim(), "4");
 }
@@ -295,18 +294,15 @@ fn a_mapper_may_read_a_few_lines() {
     assert_eq!(output, "0\ta 3\tb \n5\tc 7\td \n9\te \n");
 }
 
-/// Programs print something for each piece that they read. So the pieces are the same, however many workers
-/// there are.
+/// By default one mapper reads the whole file, and one reducer sees all keys, however many workers there are.
 #[test]
 #[ignore = "slow"]
-fn the_output_does_not_depend_on_the_workers() {
-    let folder = Folder::with_text(text(5 << 19));
-    let of = |workers| {
-        let job = job("wc", "cat");
-        output(&job, &Options { workers, ..folder.one_part("text") })
-    };
-    let one = of(1);
-    assert!(one.lines().count() > 1 && one == of(5), "{one}");
+fn a_header_is_skipped_once_and_a_total_is_one_number() {
+    let rows: String = (0..2_500).map(|row| format!("{row:999}\n")).collect();
+    let folder = Folder::with_text(format!("header\n{rows}"));
+    for workers in [1, 5] {
+        assert_eq!(output(&job("sed 1d", "wc -l"), &Options { workers, ..folder.options("text") }), "2500\n");
+    }
 }
 
 /// A mapper may run a job of its own. It is not a worker of the job that runs it.

@@ -107,7 +107,7 @@ fn standard_input_is_read() {
         let out = folder.path(&format!("out-{name}"));
         let output = Program::new(WORKER).arg(&out).arg(Path::new("-")).arg(&file).stdin(stdin).output();
         let lines = if input.is_empty() { 1 } else { 4 };
-        assert_eq!(String::from_utf8_lossy(&output.stdout), format!("{lines} lines, 0 skipped\n"), "{name}");
+        assert_eq!(String::from_utf8_lossy(&output.stdout), format!("{lines} lines\n"), "{name}");
         let longest = parts(&out).concat().windows(8).any(|line| line == b"    3\t1\n");
         assert_eq!(longest, !input.is_empty(), "{name}");
         assert!(!fs::exists(out.join(".tasks")).expect("it can be seen"));
@@ -190,7 +190,7 @@ fn a_decoder_says_plainly_what_is_wrong() {
 #[test]
 fn what_cannot_be_read_is_refused_by_name() {
     let folder = Folder::new();
-    let inputs: [(&str, Vec<u8>); 9] = [
+    let inputs: [(&str, Vec<u8>); 12] = [
         ("part.snappy", b"\x09\x20an error\n".into()),
         ("part.lz4", b"\0\0\0\x09\0\0\0\x0A\x90an error\n".into()),
         ("part.lzo", b"\x89LZO\0\r\n\x1A\n".into()),
@@ -200,12 +200,16 @@ fn what_cannot_be_read_is_refused_by_name() {
         ("noise.gz", gzip(&(0..=255).collect::<Vec<u8>>())),
         ("tail.gz", [&gzip(b"a\n")[..], b"\0\0and a line of plain text\n"].concat()),
         ("deep", (0..9).fold(b"a\n".to_vec(), |text, _| gzip(&text))),
+        ("mac", b"a\rb\r".into()),
+        ("mac.gz", gzip(format!("{}\rb\r", "a".repeat(5_000)).as_bytes())),
+        // The first bytes do not show that a compressed log was appended to a plain one.
+        ("mixed", ["a\n".repeat(5_000).into_bytes(), gzip(b"b\n")].concat()),
     ];
     let errors = inputs.map(|(name, bytes)| {
         folder.write(name, bytes);
         redacted(&run_job(&WordCount, &folder.options(name)).expect_err(name).to_string())
     });
-    assert_snapshot!(errors.join("\n"), @"
+    assert_snapshot!(errors.join("\n"), @r"
     [dir]/part.snappy: it is compressed with snappy, but only gzip, deflate and zstd are supported: unpack it, or give the text on standard input, `hadoop fs -text FILE | … -`; --allow-binary reads its bytes as they are
     [dir]/part.lz4: it is compressed with lz4, but only gzip, deflate and zstd are supported: unpack it, or give the text on standard input, `hadoop fs -text FILE | … -`; --allow-binary reads its bytes as they are
     [dir]/part.lzo: it is compressed with lzop, but only gzip, deflate and zstd are supported: unpack it, or give the text on standard input, `lzop -dc FILE | … -`
@@ -215,6 +219,9 @@ fn what_cannot_be_read_is_refused_by_name() {
     [dir]/noise.gz: it is binary data, and jobs read lines of text: convert it, or leave it out; --allow-binary reads its bytes as they are
     [dir]/tail.gz: its gzip data is truncated or damaged, after 0 bytes of text: invalid gzip header
     [dir]/deep: it is compressed more than 8 times: unpack it
+    [dir]/mac: its lines end with a carriage return alone: `tr '\r' '\n' < FILE` converts it; --allow-binary reads its bytes as they are
+    [dir]/mac.gz: its lines end with a carriage return alone: `tr '\r' '\n' < FILE` converts it; --allow-binary reads its bytes as they are
+    [dir]/mixed: byte 10003 is NUL, so it seems to have binary data; --allow-binary reads its bytes as they are
     ");
 }
 
@@ -227,19 +234,4 @@ fn binary_data_is_read_on_request() {
     runner.allows_binary = true;
     runner.run(&Sort, &mut |_| ()).expect("it is sorted");
     assert_eq!(parts(&folder.path("out")), [[&bytes[..], b"\n"].concat()]);
-}
-
-/// The first bytes do not show that a compressed log was appended to a plain one.
-#[test]
-#[ignore = "slow"]
-fn text_that_would_be_misread_gets_a_warning() {
-    let folder = Folder::new();
-    folder.write("in/mac", "a\rb\r");
-    folder.write("in/mixed", ["a\n".repeat(200_000).into_bytes(), gzip(b"b\n")].concat());
-    let output = Program::new(WORKER).arg(folder.path("out")).arg(folder.path("in")).output();
-    assert!(output.status.success());
-    assert_snapshot!(redacted(&String::from_utf8_lossy(&output.stderr)), @r"
-    warning: [dir]/mac: its lines end with a carriage return alone, so the job takes them for one line: `tr '\r' '\n' < FILE` converts it
-    warning: [dir]/mixed: byte 400003 is NUL, so the file may have binary data, which is read as text; --allow-binary turns this warning off
-    ");
 }

@@ -101,19 +101,32 @@ fn words_are_indexed() {
     assert_eq!(String::from_utf8_lossy(&parts(&options.out).concat()), expected);
 }
 
-/// A job of one's own, as a program: the example of the README. One line makes its function panic, and is
-/// skipped.
+/// A job of one's own, as a program: the example of the README. By default, a line that makes its function
+/// panic fails the job.
 #[test]
 #[ignore = "slow"]
 fn lengths_are_counted() {
-    let folder = Folder::new();
-    let input = folder.write("text", format!("a\nbb\n{}\ncc\n", "x".repeat(70_000)));
-    let output = Program::new(WORKER).arg(folder.path("out")).arg(input).output();
-    assert_eq!(String::from_utf8_lossy(&output.stdout), "3 lines, 1 skipped\n");
-    let mut lines: Vec<_> =
-        parts(&folder.path("out")).concat().split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect();
-    lines.sort();
-    assert_eq!(lines, [&b""[..], b"", b"    1\t1", b"    2\t2"][1..]);
+    let folder = Folder::with_text(format!("a\n{}\n", "x".repeat(70_000)));
+    let run = || Program::new(WORKER).arg(folder.path("out")).arg(folder.path("text")).output();
+    assert!(String::from_utf8_lossy(&run().stderr).contains("text:2: `map` panicked"));
+    assert!(!folder.path("out").exists());
+
+    folder.write("text", "a\nbb\ncc\n");
+    assert_eq!(String::from_utf8_lossy(&run().stdout), "3 lines\n");
+    let output = String::from_utf8(parts(&folder.path("out")).concat()).expect("it is ASCII");
+    assert_eq!(BTreeSet::from_iter(output.lines()), ["    1\t1", "    2\t2"].into());
+}
+
+/// A combiner can see where a map task ends, so not even the number of tasks may differ.
+#[test]
+#[ignore = "slow"]
+fn the_output_does_not_depend_on_the_workers() {
+    let folder = Folder::with_text(format!("a b {}\n", "c".repeat(9_999)).repeat(600));
+    let [one, three] = [1, 3].map(|workers| {
+        let options = Options { workers, out: folder.path(&format!("{workers}")), ..folder.options("text") };
+        (run_job(&WordCount, &options).expect("it is counted").maps, parts(&options.out))
+    });
+    assert!(one == three);
 }
 
 #[test]

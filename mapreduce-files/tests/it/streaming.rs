@@ -29,7 +29,10 @@ const REDUCER: &str = r#"awk -F '\t' '
 #[ignore = "slow"]
 fn programs_count_words_as_functions_do() {
     let folder = Folder::new();
-    let input = folder.write("text", text(5 << 19));
+    let input = folder.path("in");
+    for name in ["in/a", "in/b", "in/c"] {
+        folder.write(name, text(7 << 17));
+    }
     let options = |out| Options { memory: 1 << 20, reducers: Some(3), ..options(&input, out) };
     let of_functions = run_job(&WordCount, &options(folder.path("functions"))).expect("it is counted");
     let kill_at = [3, 10, 20].into();
@@ -90,7 +93,7 @@ fn a_program_that_fails_ends_the_job() {
     // Tests run in the folder of the crate.
     assert_snapshot!(error_of("Cargo.toml", "cat"), @"Cargo.toml: No such file or directory (os error 2); for the file in this folder, write ./Cargo.toml");
     assert_snapshot!(error_of("./Cargo.toml", "cat"), @"./Cargo.toml: Permission denied (os error 13); `chmod +x ./Cargo.toml` makes it executable");
-    assert_snapshot!(error_of("cat | sort", "cat"), @"[dir]/text, lines from byte 0 to [end]: `cat | sort` ended with exit status: 1; no shell reads the command, so `|` was an argument: for a shell, write `bash -o pipefail -c '…'`");
+    assert_snapshot!(error_of("sh -c cat | sort", "cat"), @"no shell reads the mapper, so `|` would be passed to `sh` as text: for a shell, write `bash -o pipefail -c 'sh -c cat | sort'`; if the text is meant, put it in quotes");
     assert_snapshot!(error_of("cat '", "cat"), @"the mapper `cat '` has an unclosed quote");
     assert_snapshot!(error_of("cat", ""), @"the reducer is empty");
     assert_snapshot!(error_of("tr -d '\\n'", "cat"), @r"[dir]/text, lines from byte 0: `tr -d \n` printed a line that is too long for 524288 bytes (--memory)");

@@ -6,7 +6,7 @@ use clap::{
     Args,
     builder::{PossibleValuesParser, TypedValueParser},
 };
-use synod_mapreduce_files::{Error, JOBS, Options, Runner};
+use synod_mapreduce_files::{Error, JOBS, Options, Runner, Summary};
 
 use super::{interruptible, is_terminal};
 use crate::{
@@ -72,7 +72,7 @@ pub(crate) struct MapReduceArgs {
     pub workers: Option<u32>,
 
     /// Number of reduce tasks and output files; `grep` has one, and 0 makes `streaming` a map-only job
-    /// [default: one per worker]
+    /// [default: 2, or 1 for `streaming`]
     #[arg(long, value_name = "N", value_parser = integer_in::<u32>(0..=10_000), allow_negative_numbers = true)]
     pub reducers: Option<u32>,
 
@@ -84,7 +84,7 @@ pub(crate) struct MapReduceArgs {
     #[arg(long, value_name = "N", value_parser = integer_in::<u64>(0..=1_000), default_value = "0", allow_negative_numbers = true)]
     pub kill_workers: u64,
 
-    /// Read input that looks like binary data as lines; only a known format still gets a warning
+    /// Read input that does not look like lines of text, instead of refusing it
     #[arg(long)]
     pub allow_binary: bool,
 
@@ -139,14 +139,14 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
     }
 
     match done {
-        Ok(summary) => {
+        Ok(Summary { report, .. }) => {
             let options = &runner.options;
             // Without reduce tasks, the parts are those of map tasks.
-            let reduces = if options.reducers == Some(0) { 0 } else { summary.report.finished.outputs.len() };
+            let reduces = if options.reducers == Some(0) { 0 } else { report.finished.outputs.len() };
             if args.json {
-                println!("{:#}", report::as_json(reduces, &summary.report));
+                println!("{:#}", report::as_json(reduces, &report));
             } else {
-                report::print(args.job, &options.out, extension, reduces, &summary);
+                report::print(args.job, &options.out, extension, reduces, &report);
             }
             report::warn_of_temporary_files(&options.out);
         }

@@ -2,11 +2,11 @@
 use std::path::Path;
 
 use clap::Args;
-use synod_mapreduce_files::{Error, Options, Splits, Streaming};
+use synod_mapreduce_files::{Error, Options, Streaming};
 
 use super::{
     paths::{inputs, local},
-    properties::{Extras, class_name, expand, set, variables},
+    properties::{class_name, expand, set, variables},
 };
 use crate::args::integer_in;
 
@@ -99,16 +99,13 @@ impl ProgramArgs {
         if self.as_hadoop {
             // This is Hadoop's default number of attempts.
             job.tries = 4;
-            job.splits = Splits::HADOOP;
+            job.splits.cuts_packed = false;
         }
         self.format(&mut job)?;
 
         let properties = expand(&self.property)?;
-        let Extras { reducers, idle } = set(&mut job, &properties, self.partitioner.as_deref())?;
-        for warning in &idle {
-            eprintln!("warning: {warning}");
-        }
-        options.reducers = options.reducers.or(reducers).or(self.as_hadoop.then_some(1));
+        let reducers = set(&mut job, &properties, self.partitioner.as_deref())?;
+        options.reducers = options.reducers.or(reducers);
         options.inputs.extend(inputs(&self.input)?);
         options.out = local(&options.out.to_string_lossy())?.into();
 

@@ -108,14 +108,6 @@ const REFUSED: [(&str, &str); 7] = [
     ("tmpjars", "no Java classes run here, so leave it out"),
 ];
 
-/// The values of `-D` that are not settings of the programs.
-#[derive(Debug, Default)]
-pub(crate) struct Extras {
-    pub(crate) reducers: Option<u32>,
-    /// Warnings about properties that have no effect without another one. Hadoop is silent about these.
-    pub(crate) idle: Vec<String>,
-}
-
 /// Returns the class's name without its package, because Hadoop has most classes in both its old `mapred` and
 /// its new `mapreduce` API.
 pub(crate) fn class_name(class: &str) -> &str {
@@ -127,11 +119,15 @@ fn current_name(name: &str) -> &str {
     LEGACY_NAMES.iter().find(|(earlier, _)| *earlier == name).map_or(name, |(_, now)| now)
 }
 
-/// Replaces each `${NAME}` in the values with the value of that property, as Hadoop does. An unknown name
-/// stays, with a warning, because Hadoop has more properties than those of the command line.
+fn is_tuning(name: &str) -> bool {
+    TUNING_PREFIXES.iter().any(|start| name.starts_with(start))
+}
+
+/// Replaces each `${NAME}` in the values with the value of that property, as Hadoop does.
 ///
 /// # Errors
-/// Fails if a value refers to itself.
+/// Fails if a value refers to itself, or if one that can change the output refers to an unknown name, which
+/// Hadoop may know from elsewhere.
 pub(crate) fn expand(properties: &[(String, String)]) -> Result<Vec<(String, String)>, Error> {
     /// This is Hadoop's limit.
     const MAX_REPLACEMENTS: usize = 20;
@@ -144,7 +140,11 @@ pub(crate) fn expand(properties: &[(String, String)]) -> Result<Vec<(String, Str
             let end = at + wanted.len() + "${}".len();
             let found = properties.iter().rev().find(|(name, _)| current_name(name) == current_name(wanted));
             let Some((_, text)) = found else {
-                eprintln!("warning: -D {name}: `${{{wanted}}}` stays as it is, because no -D sets {wanted}");
+                if !is_tuning(current_name(name)) {
+                    return Err(Error::Usage(format!(
+                        "-D {name}: `${{{wanted}}}` has no value: add -D {wanted}=VALUE"
+                    )));
+                }
                 from = end;
                 continue;
             };
@@ -172,21 +172,21 @@ fn reference(value: &str, from: usize) -> Option<(usize, &str)> {
     None
 }
 
-/// Applies the properties and `-partitioner` to the job, and returns what the job itself does not store.
+/// Applies the properties and `-partitioner` to the job, and returns the number of reduce tasks that they set.
 ///
 /// # Errors
-/// A value cannot be read, or the property is not supported.
+/// A value cannot be read, or the property is not supported, or would have no effect.
 pub(crate) fn set(
     streaming: &mut Streaming,
     properties: &[(String, String)],
     partitioner: Option<&str>,
-) -> Result<Extras, Error> {
-    let mut others = Extras::default();
+) -> Result<Option<u32>, Error> {
+    let mut reducers = None;
     let named: Vec<(&str, &str)> =
         properties.iter().map(|(name, value)| (current_name(name), &value[..])).collect();
     let value = |wanted: &str| named.iter().rev().find(|(name, _)| *name == wanted).map(|(_, value)| *value);
     for ((name, value), (given_name, _)) in named.iter().zip(properties) {
-        set_one(streaming, &mut others, name, value, given_name)?;
+        set_one(streaming, &mut reducers, name, value, given_name)?;
     }
 
     // Hadoop takes the last program's lines apart, and writes its own separator between key and value.
@@ -205,31 +205,41 @@ pub(crate) fn set(
                 None => parts(partition)?,
             };
         }
-        None | Some("HashPartitioner") if value(partition).is_some() => others.idle.push(format!(
-            "{partition} changes nothing without -partitioner org.apache.hadoop.mapred.lib.KeyFieldBasedPartitioner"
-        )),
+        None | Some("HashPartitioner") if value(partition).is_some() => {
+            return Err(ignored(
+                partition,
+                "-partitioner org.apache.hadoop.mapred.lib.KeyFieldBasedPartitioner",
+            ));
+        }
         None | Some("HashPartitioner") => {}
-        Some(other) => return Err(unsupported("-partitioner", other, "KeyFieldBasedPartitioner and HashPartitioner are")),
+        Some(other) => {
+            return Err(unsupported(
+                "-partitioner",
+                other,
+                "KeyFieldBasedPartitioner and HashPartitioner are",
+            ));
+        }
     }
 
     let class = "mapreduce.job.output.key.comparator.class";
     let options = "mapreduce.partition.keycomparator.options";
     match value(class).map(class_name) {
         Some("KeyFieldBasedComparator") => streaming.keys.order = parts(options)?,
-        None if value(options).is_some() => others.idle.push(format!(
-            "{options} changes nothing without -D {class}=org.apache.hadoop.mapreduce.lib.partition.KeyFieldBasedComparator"
-        )),
+        None if value(options).is_some() => {
+            let comparator = "org.apache.hadoop.mapreduce.lib.partition.KeyFieldBasedComparator";
+            return Err(ignored(options, &format!("-D {class}={comparator}")));
+        }
         None => {}
         Some(other) => return Err(unsupported(class, other, "KeyFieldBasedComparator is")),
     }
-    Ok(others)
+    Ok(reducers)
 }
 
 /// Applies one property. `name` is its current name, and `given_name` the spelling that the user gave, for
 /// error messages.
 fn set_one(
     streaming: &mut Streaming,
-    others: &mut Extras,
+    reducers: &mut Option<u32>,
     name: &str,
     value: &str,
     given_name: &str,
@@ -242,13 +252,13 @@ fn set_one(
     };
 
     match name {
-        "mapreduce.job.reduces" => others.reducers = Some(number(given_name, value)?),
+        "mapreduce.job.reduces" => *reducers = Some(number(given_name, value)?),
         "mapreduce.job.maps" => streaming.splits.pieces = number(given_name, value)?,
         "mapreduce.input.fileinputformat.split.minsize" => {
             streaming.splits.at_least = number(given_name, value)?
         }
         "mapreduce.input.fileinputformat.split.maxsize" => {
-            streaming.splits.at_most = number(given_name, value)?
+            streaming.splits.at_most = Some(number(given_name, value)?)
         }
         // Hadoop's unit is the millisecond.
         "mapreduce.task.timeout" => streaming.timeout = number::<u64>(given_name, value)?.div_ceil(1_000),
@@ -288,7 +298,7 @@ fn set_one(
         // These values ask for what every job here does.
         "mapreduce.map.skip.maxrecords" if value.trim() == "0" => {}
         "fs.defaultFS" if value.trim() == "local" || value.trim().starts_with("file:") => {}
-        _ if TUNING_PREFIXES.iter().any(|start| name.starts_with(start)) => {}
+        _ if is_tuning(name) => {}
         _ => check_is_users_own(name, given_name)?,
     }
     Ok(())
@@ -314,6 +324,10 @@ fn number<T: FromStr>(name: &str, value: &str) -> Result<T, Error> {
         .trim()
         .parse()
         .map_err(|_| Error::Usage(format!("-D {name}={value}: write a whole number that is not negative")))
+}
+
+fn ignored(name: &str, needed: &str) -> Error {
+    Error::Usage(format!("-D {name} would change nothing: add {needed}, or leave it out"))
 }
 
 fn unsupported(what: &str, class: &str, built: &str) -> Error {
@@ -345,21 +359,27 @@ mod tests {
     #[test]
     fn a_value_may_refer_to_other_properties() {
         let expanded = |value: &str| {
-            let properties =
-                [("b", value), ("a", "0"), ("a", "1"), ("c", "${a}2"), ("mapred.job.name", "job")];
+            let properties = [
+                ("b", value),
+                ("a", "0"),
+                ("a", "1"),
+                ("c", "${a}2"),
+                ("mapreduce.job.reduces", "3"),
+                ("mapred.job.name", "${x}"),
+            ];
             let properties = properties.map(|(name, value)| (name.to_owned(), value.to_owned()));
             expand(&properties).map(|mut all| all.remove(0).1).ok()
         };
         for (value, expected) in [
             ("${a}x", "1x"),
             ("${c}${a}", "121"),
-            ("${mapreduce.job.name}", "job"),
-            ("${user.name}/${a}", "${user.name}/1"),
+            ("${mapred.reduce.tasks}", "3"),
             ("$a ${} ${ a} ${a", "$a ${} ${ a} ${a"),
         ] {
             assert_eq!(expanded(value).as_deref(), Some(expected));
         }
         assert_eq!(expanded("${b}x"), None);
+        assert_eq!(expanded("${user.name}/${a}"), None);
     }
 
     #[test]
@@ -373,6 +393,10 @@ mod tests {
         ] {
             let error = job_with(name, value).expect_err(name).to_string();
             assert!(error.starts_with(&format!("-D {name} is not supported: ")), "{error}");
+        }
+
+        for name in ["mapred.text.key.partitioner.options", "mapred.text.key.comparator.options"] {
+            assert!(job_with(name, "-k1,1").expect_err(name).to_string().contains("would change nothing"));
         }
 
         assert_eq!(job_with("stream.map.input.field.separator", ",")?.place_separator.as_deref(), Some(","));

@@ -4,7 +4,7 @@ use std::{io::Write as _, path::Path};
 use anstream::println;
 use serde_json::json;
 use synod_lab_core::styles;
-use synod_mapreduce_files::{Progress, Report, Summary, part_of, scratch_of};
+use synod_mapreduce_files::{Progress, Report, part_of, scratch_of};
 
 use super::super::grouped;
 
@@ -27,8 +27,8 @@ pub(super) fn warn_of_temporary_files(out: &Path) {
 
 /// Prints the summary of a finished job, with the paths of its first three output files (parts). Runs are the
 /// sorted intermediate files.
-pub(super) fn print(job: &str, out: &Path, extension: &str, reduces: usize, summary: &Summary) {
-    let Report { maps, finished, attempts, lost_workers, input_bytes, took } = &summary.report;
+pub(super) fn print(job: &str, out: &Path, extension: &str, reduces: usize, report: &Report) {
+    let Report { maps, finished, attempts, lost_workers, input_bytes, took } = report;
     let count = |name: &str, of: &str| amount(finished.counters.get(name).copied().unwrap_or_default(), of);
     let sizes: Vec<u64> = finished.outputs.iter().map(|part| part.bytes).collect();
     let total = sizes.iter().sum::<u64>();
@@ -45,11 +45,7 @@ pub(super) fn print(job: &str, out: &Path, extension: &str, reduces: usize, summ
     );
 
     println!("input     {}", count("lines", "line"));
-    let left_out = [
-        ("hidden_files", "hidden file"),
-        ("dangling_links", "dangling link"),
-        ("duplicate_links", "duplicate link"),
-    ];
+    let left_out = [("hidden_files", "hidden file"), ("duplicate_links", "duplicate link")];
     for (name, what) in left_out {
         if let Some(number) = finished.counters.get(name) {
             println!("left out  {}", styles::count(*number, what));
@@ -72,9 +68,6 @@ pub(super) fn print(job: &str, out: &Path, extension: &str, reduces: usize, summ
     // A user-defined counter has a comma in its name: `reporter:counter:GROUP,NAME,AMOUNT`.
     for (name, number) in finished.counters.iter().filter(|(name, _)| name.contains(',')) {
         println!("counted   {}: {}", name.replacen(',', ", ", 1), grouped(*number));
-    }
-    for skipped in &summary.skipped {
-        println!("skipped   {skipped}");
     }
 
     println!();
@@ -99,6 +92,5 @@ pub(super) fn as_json(reduces: usize, report: &Report) -> serde_json::Value {
         "seconds": took.as_secs_f64(),
         "counters": finished.counters,
         "parts": finished.outputs,
-        "skipped": finished.skipped.iter().map(|(phase, task, record)| json!({ "phase": phase, "task": task, "record": record })).collect::<Vec<_>>(),
     })
 }
