@@ -244,7 +244,7 @@ fn a_power_failure_at_any_operation_leaves_a_prefix_with_all_synced_batches() {
 #[test]
 #[ignore = "slow"]
 fn a_kill_at_any_operation_leaves_a_state_that_a_power_failure_keeps() {
-    assert!(check(with(Fault::Kill), 3).kills > 150);
+    assert!(check(with(Fault::Kill), 7).kills > 350);
     // A kill while the tree is created needs a rare loss afterwards, and a seed without operations is cheap.
     check(Tester { ops: 0, ..with(Fault::Kill) }, 100);
 }
