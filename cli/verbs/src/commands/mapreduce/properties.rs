@@ -172,7 +172,7 @@ fn reference(value: &str, from: usize) -> Option<(usize, &str)> {
     None
 }
 
-/// Applies the properties and `-partitioner` to the job, and returns the number of reduce tasks that they set.
+/// Applies the properties and `-partitioner` to the job, and returns their number of reduce tasks.
 ///
 /// # Errors
 /// A value cannot be read, or the property is not supported, or would have no effect.
