@@ -3,9 +3,8 @@
 //! `Coordinator` does no I/O. The engine feeds it the workers' messages and the timers that are due, and
 //! executes the effects that it returns.
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     env,
-    path::PathBuf,
     sync::{
         atomic::Ordering,
         mpsc::{self, Receiver, Sender},
@@ -63,8 +62,6 @@ pub(crate) struct Engine<'a> {
     /// How many processes have died during each task without being killed by the engine.
     deaths: BTreeMap<TaskId, u32>,
     pub(crate) panics: Panics,
-    /// The inputs in which a worker has found a NUL byte.
-    pub(crate) binary_files: BTreeSet<PathBuf>,
     committed: BTreeMap<Phase, u32>,
     /// The committed attempt for each part of the output.
     pub(crate) parts: BTreeMap<u32, Attempt>,
@@ -107,7 +104,6 @@ impl<'a> Engine<'a> {
             lost_workers: 0,
             deaths: BTreeMap::new(),
             panics: Panics::new(runner.max_skipped),
-            binary_files: BTreeSet::new(),
             committed: BTreeMap::new(),
             parts: BTreeMap::new(),
             finished: None,
@@ -201,15 +197,9 @@ impl<'a> Engine<'a> {
                 self.panics.add(task, panic);
                 Ok(None)
             }
+            WorkerOutput::WorkerLine(WorkerLine::Nul(..)) if self.allows_binary => Ok(None),
             WorkerOutput::WorkerLine(WorkerLine::Nul(path, offset)) => {
-                if !self.allows_binary {
-                    return Err(not_text(
-                        &path,
-                        &format!("byte {offset} is NUL, so it seems to have binary data"),
-                    ));
-                }
-                self.binary_files.insert(path);
-                Ok(None)
+                Err(not_text(&path, &format!("byte {offset} is NUL, so it seems to have binary data")))
             }
             WorkerOutput::WorkerLine(WorkerLine::Failed(why)) => Err(Error::Worker(why)),
             WorkerOutput::End => self.replace(node, incarnation, coordinator).map(|()| None),

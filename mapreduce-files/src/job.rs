@@ -18,7 +18,7 @@ use crate::{
     program::{Partition, Program},
     skipped::Skipped,
     splits::{self, MAX_TASKS},
-    streaming::{Commands, Streaming, ship},
+    streaming::{Streaming, ship},
     unpack::unpack,
     worker::ensure_not_a_worker,
 };
@@ -160,23 +160,8 @@ pub fn run(
     Ok(Runner::new(options.clone()).run(program, progress)?.report)
 }
 
-/// Runs a job whose functions are two programs: see [`Commands`].
-///
-/// # Errors
-/// Fails like [`run`], and also if a program fails.
-pub fn run_commands(
-    commands: &Commands,
-    options: &Options,
-    progress: &mut dyn FnMut(Progress),
-) -> Result<Report, Error> {
-    if options.reducers == Some(0) {
-        return Err(Error::Usage("0 parts of the output: the number must be from 1 to 10000".into()));
-    }
-    run_streaming(&commands.clone().into(), options, progress)
-}
-
-/// Runs a job whose functions are programs, with all its settings. Without reduce tasks, `reducers: Some(0)`,
-/// what the mappers print is the output, with a part for each map task.
+/// Runs a job whose functions are programs. Without reduce tasks, `reducers: Some(0)`, what the mappers print
+/// is the output, with a part for each map task.
 ///
 /// # Errors
 /// Fails like [`run`], and also if a program fails.
@@ -269,11 +254,8 @@ fn run_in(
     };
     // Only jobs of Rust functions get backup attempts for slow tasks.
     let mut engine = Engine::new(&tasks, matches!(work, Work::Functions(_)), runner, progress);
-    let mut finished = engine.run()?;
+    let finished = engine.run()?;
 
-    if !engine.binary_files.is_empty() {
-        finished.counters.insert("binary_files".into(), engine.binary_files.len() as u64);
-    }
     let skipped = engine.panics.finish(&finished)?;
     let attempts = engine.attempts;
     let lost_workers = engine.lost_workers;

@@ -18,18 +18,6 @@ mod tasks;
 pub(crate) use place::ship;
 pub(crate) use tasks::run_task;
 
-/// Two programs, each with its arguments. They are started without a shell. [`Streaming`] has all settings of
-/// such a job.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Commands {
-    /// Reads lines of the input, and prints lines `key TAB value`.
-    pub mapper: Vec<String>,
-    /// Reads those lines in the order of their keys, and prints the output.
-    pub reducer: Vec<String>,
-    /// The job fails when a program neither reads nor prints anything for this many seconds. 0: no limit.
-    pub timeout: u64,
-}
-
 /// A streaming job, whose mapper and reducer are programs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -41,7 +29,8 @@ pub struct Streaming {
     pub combiner: Option<Vec<String>>,
     /// `None` means that the sorted pairs are the output.
     pub reducer: Option<Vec<String>>,
-    /// A program fails when it neither reads nor prints anything for this many seconds. 0: no limit.
+    /// A program fails when it neither reads nor prints anything for this many seconds. 0: no limit. The
+    /// default is Hadoop's ten minutes.
     pub timeout: u64,
     /// The maximum number of tries of a task whose program fails.
     pub tries: u32,
@@ -79,21 +68,6 @@ pub struct OutputFormat {
     pub reducer_keys: Option<(String, u32)>,
     /// Whether the parts are compressed, and are called `part-00000.gz` and so on.
     pub gzip: bool,
-}
-
-impl Commands {
-    /// The default `timeout`, which is Hadoop's: ten minutes.
-    pub const TIMEOUT: u64 = 600;
-
-    /// Parses two command lines. Quotes and backslashes work as in a shell, and no other shell syntax does.
-    ///
-    /// # Errors
-    /// Fails if a quote is not closed, a command is empty, or a `|` or a redirection stands outside quotes.
-    pub fn parse(mapper: &str, reducer: &str) -> Result<Commands, Error> {
-        let mapper = words("mapper", mapper)?;
-        let reducer = words("reducer", reducer)?;
-        Ok(Commands { mapper, reducer, timeout: Commands::TIMEOUT })
-    }
 }
 
 /// Splits a command into words, without a shell.
@@ -139,15 +113,28 @@ fn shell_operator(command: &str) -> Option<&'static str> {
 }
 
 impl Streaming {
-    /// Returns a job with this mapper, which outputs the sorted pairs. The command is parsed as in
-    /// [`Commands::parse`].
+    /// Returns a job with this mapper, which outputs the sorted pairs. In the command, quotes and backslashes
+    /// work as in a shell, and no other shell syntax does.
     ///
     /// # Errors
-    /// The same as [`Commands::parse`].
+    /// Fails if a quote is not closed, the command is empty, or a `|` or a redirection stands outside quotes.
     pub fn new(mapper: &str) -> Result<Streaming, Error> {
-        let commands =
-            Commands { mapper: words("mapper", mapper)?, reducer: Vec::new(), timeout: Commands::TIMEOUT };
-        Ok(Streaming { reducer: None, ..commands.into() })
+        Ok(Streaming {
+            mapper: words("mapper", mapper)?,
+            combiner: None,
+            reducer: None,
+            timeout: 600,
+            tries: 1,
+            fails_on_status: true,
+            splits: Splits::default(),
+            gives_places: false,
+            place_separator: None,
+            keys: Keys::default(),
+            output: OutputFormat::default(),
+            environment: Vec::new(),
+            files: Vec::new(),
+            marks_success: false,
+        })
     }
 
     /// Sets the reducer.
@@ -187,27 +174,6 @@ impl Streaming {
             return Err(Error::Usage(format!("{} tries: the number must be from 1 to 100", self.tries)));
         }
         Ok(())
-    }
-}
-
-impl From<Commands> for Streaming {
-    fn from(Commands { mapper, reducer, timeout }: Commands) -> Streaming {
-        Streaming {
-            mapper,
-            combiner: None,
-            reducer: Some(reducer),
-            timeout,
-            tries: 1,
-            fails_on_status: true,
-            splits: Splits::default(),
-            gives_places: false,
-            place_separator: None,
-            keys: Keys::default(),
-            output: OutputFormat::default(),
-            environment: Vec::new(),
-            files: Vec::new(),
-            marks_success: false,
-        }
     }
 }
 

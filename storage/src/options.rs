@@ -1,4 +1,4 @@
-//! The settings of a tree. A folder does not store them, so they may change from one opening to the next.
+//! The settings of a tree.
 use crate::error::{Error, Result};
 
 /// The settings of a tree. A folder does not store them, so they may change from one opening to the next.

@@ -11,7 +11,7 @@ use std::{
 
 use synod_bench_mapreduce::{write_files, write_records, write_words};
 use synod_mapreduce_files::{
-    Commands, Error, JOBS, Options, Progress, Report, Streaming, run, run_streaming, work_if_asked,
+    Error, JOBS, Options, Progress, Report, Streaming, run, run_streaming, work_if_asked,
 };
 
 const USAGE: &str = "usage: synod-bench-mapreduce words FILE MEGABYTES | records FILE COUNT | files FOLDER COUNT | JOB INPUT OUT [kill]";
@@ -64,13 +64,13 @@ fn job(name: &str, options: &Options, mut kills: bool) -> Result<Report, Error> 
         }
     };
     let commands = match name {
-        "streaming" => Some(Commands::parse("cat", "cat")?),
-        "streaming-words" => Some(Commands::parse(WORDS, COUNT)?),
+        "streaming" => Some(("cat", "cat")),
+        "streaming-words" => Some((WORDS, COUNT)),
         _ => None,
     };
-    if let Some(commands) = commands {
+    if let Some((mapper, reducer)) = commands {
         // Both workers get map tasks and a reduce task.
-        let mut job = Streaming::from(commands);
+        let mut job = Streaming::new(mapper)?.reducer(reducer)?;
         job.splits.pieces = 32;
         return run_streaming(&job, &Options { reducers: Some(2), ..options.clone() }, progress);
     }

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use synod_mapreduce_files::{Commands, Error, Options, Report, run_commands};
+use synod_mapreduce_files::{Error, Options, Report, Streaming, run_streaming};
 
 use crate::support::{Folder, WORKER, parts};
 
@@ -23,7 +23,7 @@ fn stream(mapper: &str, options: &Options) -> Result<Report, Error> {
         let _ = ended.recv_timeout(Duration::from_secs(100));
         stop.store(true, Ordering::Relaxed);
     });
-    run_commands(&Commands::parse(mapper, "cat")?, options, &mut |_| ())
+    run_streaming(&Streaming::new(mapper)?.reducer("cat")?, options, &mut |_| ())
 }
 
 #[test]

@@ -8,13 +8,13 @@ use std::{
 };
 
 use insta::assert_snapshot;
-use synod_mapreduce_files::{Commands, Error, Options, Report, jobs::WordCount, run_commands};
+use synod_mapreduce_files::{Error, Options, Report, Streaming, jobs::WordCount, run_streaming};
 use synod_tests_child::{Program, redacted};
 
 use crate::support::{Folder, options, parts, run_job, text};
 
 fn stream(mapper: &str, reducer: &str, options: &Options) -> Result<Report, Error> {
-    run_commands(&Commands::parse(mapper, reducer)?, options, &mut |_| ())
+    run_streaming(&Streaming::new(mapper)?.reducer(reducer)?, options, &mut |_| ())
 }
 
 const MAPPER: &str = r#"awk '{ for (i = 1; i <= NF; i++) print $i "\t1" }'"#;
@@ -117,8 +117,9 @@ fn is_alive(pid: &Path) -> bool {
 fn a_program_that_hangs_ends_the_job() {
     let folder = Folder::with_text("a\n");
     let (mapper, pid) = hangs(&folder);
-    let commands = Commands { timeout: 1, ..Commands::parse(&mapper, "cat").expect("they are two programs") };
-    let error = run_commands(&commands, &folder.options("text"), &mut |_| ());
+    let mut job = Streaming::new(&mapper).expect("it is a program");
+    job.timeout = 1;
+    let error = run_streaming(&job, &folder.options("text"), &mut |_| ());
     let error = error.expect_err("it hangs").to_string();
     assert_snapshot!(redacted(&error), @"[dir]/text, lines from byte 0 to 0: `sh -c echo $$ > [dir]/pid.new; mv [dir]/pid.new [dir]/pid; exec sleep 1000` has neither read nor printed anything for 1 s");
     assert!(!is_alive(&pid));

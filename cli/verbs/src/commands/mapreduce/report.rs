@@ -51,9 +51,6 @@ pub(super) fn print(job: &str, out: &Path, extension: &str, reduces: usize, repo
             println!("left out  {}", styles::count(*number, what));
         }
     }
-    if let Some(number) = finished.counters.get("binary_files") {
-        println!("binary    {} with NUL bytes", styles::count(*number, "file"));
-    }
 
     if finished.counters.contains_key("run_bytes") {
         println!("runs      {}, sorted in {}", count("run_bytes", "byte"), count("spills", "piece"));
