@@ -15,12 +15,18 @@ pub enum ClockError {
         /// The most entries that a dense clock may have.
         places: u64,
     },
-    /// A received timestamp, or the own wall clock, is too far ahead to be right.
+    /// A received timestamp is too far ahead to be right.
     AheadOfWallClock {
         /// How far ahead it is, in milliseconds.
         by_ms: u64,
         /// The largest lead that is tolerated, in milliseconds.
         most_ms: u64,
+    },
+    /// The wall clock has moved far ahead, after a pause or by a wrong reading. The clock remembers the
+    /// reading, so that another one can confirm it.
+    Unconfirmed {
+        /// The size of the step, in milliseconds.
+        by_ms: u64,
     },
     /// The wall clock shows a time that no timestamp can hold, thousands of years from now.
     NoSuchTime {
@@ -71,6 +77,10 @@ impl fmt::Display for ClockError {
             ClockError::AheadOfWallClock { by_ms, most_ms } => write!(
                 f,
                 "a timestamp is {by_ms} ms ahead of the wall clock, and {most_ms} ms are allowed: one of the two clocks is wrong"
+            ),
+            ClockError::Unconfirmed { by_ms } => write!(
+                f,
+                "the wall clock has moved by {by_ms} ms, which may be a wrong reading; read it again, and call `confirm` first"
             ),
             ClockError::NoSuchTime { wall_ms } => write!(
                 f,

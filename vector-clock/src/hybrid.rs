@@ -18,6 +18,9 @@ use crate::ClockError;
 
 const LOGICAL_BITS: u32 = 16;
 
+/// A timestamp that would lag further behind the wall clock is refused, since it would misorder writes.
+const MAX_LAG_MS: u64 = 10_000;
+
 /// Milliseconds since 1970 in the upper 48 bits (`l`), and a counter within the millisecond in the lower 16
 /// (`c`).
 ///
@@ -59,8 +62,9 @@ impl fmt::Display for Timestamp {
 /// reads.
 ///
 /// The clock never goes back, so following one wrong reading would make peers refuse it for as long as that
-/// was ahead. It therefore follows a step of more than `max_drift_ms` only at the next reading. A pause looks
-/// like such a step: see [`confirm`](HybridClock::confirm).
+/// was ahead. It therefore follows a step of more than `max_drift_ms` only at the next reading. Until then,
+/// timestamps lag by up to ten seconds, or are refused. A pause looks like such a step, so a program that
+/// pauses calls [`confirm`](HybridClock::confirm).
 ///
 /// Timestamps rise even if the wall clock stands still or jumps back. They rise across restarts too, if the
 /// clock was made by [`restarted`](HybridClock::restarted): it gives no timestamp above a bound that is on
@@ -108,7 +112,8 @@ impl HybridClock {
     /// Returns a timestamp for a local event, or for a message to send.
     ///
     /// # Errors
-    /// [`ClockError::BoundNotWritten`], [`ClockError::NoSuchTime`], [`ClockError::Exhausted`]
+    /// [`ClockError::Unconfirmed`], [`ClockError::BoundNotWritten`], [`ClockError::NoSuchTime`],
+    /// [`ClockError::Exhausted`]
     pub fn now(&mut self, wall_ms: u64) -> Result<Timestamp, ClockError> {
         self.after(self.latest, wall_ms)
     }
@@ -134,11 +139,11 @@ impl HybridClock {
     }
 
     /// Returns the latest time that one wrong reading cannot have put more than `max_drift_ms` ahead.
-    fn believed_ms(&self, wall_ms: u64) -> u64 {
+    fn believed_ms(&self, seen: Timestamp, wall_ms: u64) -> u64 {
         let is_near = |earlier_ms: u64| wall_ms.saturating_sub(earlier_ms) <= self.max_drift_ms;
         // A new clock has nothing to compare its first reading with.
         let is_new = self.latest == Timestamp(0) && self.withheld_ms.is_none();
-        if is_new || is_near(self.latest.millis()) {
+        if is_new || is_near(seen.millis()) {
             return wall_ms;
         }
 
@@ -146,7 +151,7 @@ impl HybridClock {
         match self.withheld_ms.filter(|withheld_ms| *withheld_ms != wall_ms) {
             Some(withheld_ms) if is_near(withheld_ms) => wall_ms,
             Some(withheld_ms) => withheld_ms,
-            None => self.latest.millis(),
+            None => seen.millis(),
         }
     }
 
@@ -154,7 +159,14 @@ impl HybridClock {
         // If more than 65,536 events are in one millisecond, the counter runs over into the next one.
         let logical = Timestamp(seen.0.checked_add(1).ok_or(ClockError::Exhausted)?);
         Timestamp::from_millis(wall_ms)?;
-        let believed_ms = self.believed_ms(wall_ms);
+
+        let believed_ms = self.believed_ms(seen, wall_ms);
+        let by_ms = wall_ms.saturating_sub(believed_ms.max(seen.millis()));
+        if by_ms > MAX_LAG_MS {
+            self.withheld_ms = Some(wall_ms);
+            return Err(ClockError::Unconfirmed { by_ms });
+        }
+
         let next = logical.max(Timestamp::from_millis(believed_ms)?);
         if next > self.written {
             return Err(ClockError::BoundNotWritten { next });
@@ -178,7 +190,8 @@ impl HybridClock {
         let for_ms = for_ms.min(self.max_drift_ms.saturating_sub(1));
         // Count from the wall clock, and not from the latest timestamp, or each restart in a crash loop would
         // add to the drift.
-        let until_ms = self.believed_ms(wall_ms).saturating_add(for_ms).max(self.latest.millis());
+        let until_ms =
+            self.believed_ms(self.latest, wall_ms).saturating_add(for_ms).max(self.latest.millis());
         Timestamp::from_millis(until_ms.saturating_add(1))
     }
 

@@ -74,7 +74,7 @@ proptest! {
 #[test]
 fn one_wrong_reading_shuts_no_node_out() {
     const NOON: u64 = 1_800_000_000_000;
-    for (pause_ms, error_ms) in [(10, 18_000_000), (60_000, 18_000_000), (60_000, 501)] {
+    for (pause_ms, error_ms) in [(10, 18_000_000), (3_000, 18_000_000), (3_000, 501)] {
         for wrong in 1..5 {
             let mut clock = HybridClock::restarted(500, Timestamp::from_millis(NOON).expect("a time"));
             for number in 1..9 {
@@ -87,7 +87,11 @@ fn one_wrong_reading_shuts_no_node_out() {
                 clock.bound_is_written(bound);
                 assert!(bound.millis() <= true_ms + 500, "a restart would begin at {bound}");
 
-                let stamp = clock.now(read_ms).expect("the bound is written");
+                let stamp = match clock.now(read_ms) {
+                    Err(ClockError::Unconfirmed { .. }) if number == wrong => continue,
+                    stamp => stamp.expect("the bound is written"),
+                };
+                assert!(stamp.millis() + 10_000 >= read_ms, "{stamp} lags too far");
                 assert!(stamp.millis() <= true_ms, "{stamp} after reading {wrong}");
                 assert!(stamp.millis() == true_ms || number < 8, "{stamp} lags");
             }
