@@ -72,7 +72,9 @@ impl<R: Resource> Coordinator<R> {
         // An acknowledgement costs an fsync, so the log keeps it only if recovery cannot ask the resource.
         if !member.knows_its_commits && self.store.state.last_commit(&member.name) == Some(txn) {
             self.store.write(vec![Change::Confirmed(member.name.clone())])?;
-            member.knows_its_commits = member.call(|resource| resource.has_committed(txn))?.is_some();
+            let has_committed = member.call(|resource| resource.has_committed(txn))?;
+            member.knows_its_commits = has_committed.is_some();
+            member.is_recovered &= has_committed != Some(false);
         }
         Ok(())
     }
