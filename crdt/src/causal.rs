@@ -211,8 +211,8 @@ impl<S: DotStore> Lattice for Causal<S> {
         self.context.join(&other.context);
     }
 
-    fn resume(&mut self, replica: ProcessId) {
-        self.loaded.resume(replica);
+    fn visit_loaded(&mut self, visit: &mut dyn FnMut(&mut Loaded)) {
+        visit(&mut self.loaded);
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {

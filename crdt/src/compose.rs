@@ -85,7 +85,8 @@ macro_rules! dot_store {
 ///
 /// To save or send the struct, derive serde's traits with `#[serde(remote = "Self")]`, and write `saved`.
 /// The macro then implements them, and [refuses the fields of a newer program](crate::deserialize_strictly).
-/// A plain `derive(Deserialize)` would drop those, and does not compile. The `where` of a generic struct must
+/// A plain `derive(Deserialize)` would drop those, and does not compile. Leave out
+/// `deny_unknown_fields`, which would refuse the struct's own data in CBOR. The `where` of a generic struct must
 /// make its parameters `Serialize + DeserializeOwned`.
 ///
 /// A [`DocumentVersion`](crate::DocumentVersion) calls each field by the name under which serde saves it, so
@@ -189,6 +190,9 @@ macro_rules! __lattice {
             fn resume(&mut self, replica: $crate::ProcessId) {
                 $($crate::Lattice::resume(&mut self.$field, replica);)+
             }
+            fn visit_loaded(&mut self, visit: &mut dyn FnMut(&mut $crate::__private::Loaded)) {
+                $($crate::Lattice::visit_loaded(&mut self.$field, visit);)+
+            }
             /// Returns the sum over all fields, which grows with each of them.
             fn latest_by(&self, replica: $crate::ProcessId) -> u64 {
                 0_u64 $(.saturating_add($crate::Lattice::latest_by(&self.$field, replica)))+
@@ -257,8 +261,8 @@ pub mod __private {
     pub use serde;
     use serde::{Deserialize, Deserializer, Serialize};
 
-    use crate::{Dot, DotStore, marks::Unmarking};
-    pub use crate::{marks::Marking, saved_names::Struct};
+    use crate::{Dot, DotStore, Lattice, marks::Unmarking};
+    pub use crate::{loaded::Loaded, marks::Marking, saved_names::Struct};
 
     /// Tells whether serde can read `T`: the inherent constant hides that of [`NotRead`] only if it can.
     #[derive(Debug)]
@@ -275,7 +279,7 @@ pub mod __private {
     impl<T> NotRead for Type<T> {}
 
     /// A struct with the reader that serde has derived for it.
-    pub trait Derived: Serialize + Sized {
+    pub trait Derived: Lattice + Serialize {
         const FIELDS: usize;
 
         fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error>;
@@ -290,7 +294,9 @@ pub mod __private {
             T::read(Unmarking::new(deserializer, T::FIELDS))
         }
 
-        crate::deserialize_strictly(deserializer).map(|Unchecked(value)| value)
+        let Unchecked(mut document) = crate::deserialize_strictly(deserializer)?;
+        Loaded::share_within(&mut document);
+        Ok(document)
     }
 
     /// Appends the other lists to the first, so that a struct with one field copies nothing.

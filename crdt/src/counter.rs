@@ -52,8 +52,8 @@ impl Lattice for GCounter {
         self.loaded.join(&other.loaded, |author| other.counts.get(author) > self.counts.get(author));
         self.counts.join(&other.counts);
     }
-    fn resume(&mut self, replica: ProcessId) {
-        self.loaded.resume(replica);
+    fn visit_loaded(&mut self, visit: &mut dyn FnMut(&mut Loaded)) {
+        visit(&mut self.loaded);
     }
     fn latest_by(&self, replica: ProcessId) -> u64 {
         self.counts.get(replica)
@@ -105,9 +105,9 @@ impl Lattice for PnCounter {
         self.up.join(&other.up);
         self.down.join(&other.down);
     }
-    fn resume(&mut self, replica: ProcessId) {
-        self.up.resume(replica);
-        self.down.resume(replica);
+    fn visit_loaded(&mut self, visit: &mut dyn FnMut(&mut Loaded)) {
+        self.up.visit_loaded(visit);
+        self.down.visit_loaded(visit);
     }
     /// The sum of both counters is not the number of an update, but it grows with either of them.
     fn latest_by(&self, replica: ProcessId) -> u64 {

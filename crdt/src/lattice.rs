@@ -5,7 +5,7 @@ use alloc::collections::BTreeSet;
 
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
-use crate::{CrdtError, DocumentVersion, version::Runs};
+use crate::{CrdtError, DocumentVersion, loaded::Loaded, version::Runs};
 
 /// A state that can be joined with any other of its type. `Default` is the state before any update.
 ///
@@ -32,9 +32,15 @@ pub trait Lattice: Clone + Default + Eq {
     fn latest_by(&self, replica: ProcessId) -> u64;
 
     /// Lets a loaded copy make updates under an old ID, which otherwise fail with [`CrdtError::Restored`].
-    /// The copy must have every update that this ID ever sent. A type that contains other CRDTs must pass
-    /// this call on to them.
-    fn resume(&mut self, _replica: ProcessId) {}
+    /// The copy must have every update that this ID ever sent, so call this after joining the last stored
+    /// one. A type that contains other CRDTs must pass this call on to them.
+    fn resume(&mut self, replica: ProcessId) {
+        self.visit_loaded(&mut |loaded| loaded.resume(replica));
+    }
+
+    /// Visits what each part of the state remembers of its loading.
+    #[doc(hidden)]
+    fn visit_loaded(&mut self, _visit: &mut dyn FnMut(&mut Loaded)) {}
 
     /// Looks for a dot that names different updates here and in `other`, if the two states still show one.
     /// The default finds none.

@@ -9,10 +9,11 @@ use core::{
     hash::{Hash, Hasher},
 };
 
-use crate::{CrdtError, ProcessId, VersionVector};
+use crate::{CrdtError, Lattice, ProcessId, VersionVector};
 
+/// The IDs under which a value must not make updates.
 #[derive(Clone, Default)]
-pub(crate) struct Loaded {
+pub struct Loaded {
     /// The replicas whose latest updates came from a file or a message, and were not made in this value.
     authors: BTreeSet<ProcessId>,
     is_loaded: bool,
@@ -36,6 +37,13 @@ impl Loaded {
                 self.authors.insert(author);
             }
         }
+    }
+
+    /// Tells each field of a struct the authors of all, since an ID may so far have updated only another.
+    pub(crate) fn share_within(document: &mut impl Lattice) {
+        let mut all = BTreeSet::new();
+        document.visit_loaded(&mut |field| all.append(&mut field.authors));
+        document.visit_loaded(&mut |field| *field = Loaded::with(all.iter().copied()));
     }
 
     pub(crate) fn resume(&mut self, replica: ProcessId) {

@@ -401,8 +401,8 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
         }
     }
 
-    fn resume(&mut self, replica: ProcessId) {
-        self.loaded.resume(replica);
+    fn visit_loaded(&mut self, visit: &mut dyn FnMut(&mut Loaded)) {
+        visit(&mut self.loaded);
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {

@@ -37,12 +37,14 @@ use tally::Tally;
 ///
 /// # Limits
 ///
-/// * A positional format, such as postcard, has no field names. Only a [`Causal`](crate::Causal) and a
-///   `lattice!` struct with named fields notice a new field there, at any depth.
+/// * A positional format, such as postcard, has no field names. A [`Causal`](crate::Causal) and a `lattice!`
+///   struct with named fields check that they end where they should. That misses `#[serde(other)]`, and a new
+///   field whose bytes happen to read as the next value.
 /// * A `null` is dropped, so a new `Option` must have the default `None`.
 /// * A hand-written `Lattice` is taken for a struct of CRDTs, so an unknown empty list passes.
 /// * A new field that is a tuple struct is refused even while it is empty.
-/// * An `alias` of a variant is refused inside a flattened, untagged or internally tagged type.
+/// * A flattened, untagged or internally tagged type must write again all that it reads. So it refuses data
+///   that it takes through an `alias`, or would leave out by `skip_serializing_if`.
 ///
 /// # Errors
 /// The format's errors, and one that names the unknown field or variant.

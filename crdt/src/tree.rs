@@ -254,8 +254,8 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
         }
     }
 
-    fn resume(&mut self, replica: ProcessId) {
-        self.loaded.resume(replica);
+    fn visit_loaded(&mut self, visit: &mut dyn FnMut(&mut Loaded)) {
+        visit(&mut self.loaded);
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {

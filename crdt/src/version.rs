@@ -6,7 +6,7 @@ use alloc::{collections::BTreeMap, string::String, vec::Vec};
 use core::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
-use synod_vector_clock::{Dot, ProcessId};
+use synod_vector_clock::{Dot, ProcessId, json_safe};
 
 /// A description of what a replica has, without the data. [`Lattice::document_version`] makes one, and
 /// [`Lattice::delta_since`] answers it. The default is the version of an empty document.
@@ -53,7 +53,7 @@ impl DocumentVersion {
 /// A set of dots: for each replica, the first and last counter of each run. Both lists ascend.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct Runs(Vec<(ProcessId, Vec<(u64, u64)>)>);
+pub(crate) struct Runs(#[serde(with = "json_safe")] Vec<(ProcessId, Vec<(u64, u64)>)>);
 
 impl Runs {
     const NONE: Runs = Runs(Vec::new());

@@ -18,6 +18,8 @@ struct Count {
     times: usize,
     /// The name came with data, in a place where serde may have dropped it.
     is_at_risk: bool,
+    /// The number of fields that had ended when one of this name last did.
+    ended: usize,
 }
 
 #[derive(Default)]
@@ -29,6 +31,7 @@ pub(super) struct Tally {
     pub(super) is_of_output: bool,
     /// The number of values so far that are data. A field during which it stands still is empty.
     values: usize,
+    ended: usize,
     fields: Counts,
     /// The buffered strings, because any of them may be the tag of a variant.
     texts: Counts,
@@ -76,7 +79,8 @@ impl Tally {
     pub(super) fn end_field(&mut self, OpenField { name, values_before }: OpenField, request: Request) {
         if !is_number(&name) && !marks::NAMES.contains(&&*name) {
             let is_at_risk = !matches!(request, Request::Typed(_)) && self.values > values_before;
-            count(&mut self.fields, name, is_at_risk);
+            self.ended += 1;
+            count(&mut self.fields, name, is_at_risk).ended = self.ended;
         }
     }
 
@@ -94,9 +98,8 @@ impl Tally {
         codec::write(&mut bytes, value);
         let Output(output) = codec::read_compact(&bytes).ok()?;
 
-        // A field that was read through an alias comes back under another name.
-        let renamed = lacking(&output.fields, &self.fields).filter(|name| !self.fields.contains_key(*name));
-        let lost_field = lacking(&self.fields, &output.fields).nth(renamed.count());
+        // The fields inside a lost one are lost too, but end before it.
+        let lost_field = lacking(&self.fields, &output.fields).max_by_key(|name| self.fields[*name].ended);
         lost_field.or_else(|| lacking(&self.texts, &output.texts).next())
     }
 }
@@ -106,10 +109,11 @@ fn is_number(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
 }
 
-fn count(counts: &mut Counts, name: Cow<'static, str>, is_at_risk: bool) {
+fn count<'a>(counts: &'a mut Counts, name: Cow<'static, str>, is_at_risk: bool) -> &'a mut Count {
     let count = counts.entry(name).or_default();
     count.times += 1;
     count.is_at_risk |= is_at_risk;
+    count
 }
 
 /// Returns the names at risk that `other` has less often than `one`.

@@ -148,7 +148,6 @@ fn no_attribute_of_serde_hides_new_data() {
     #[serde(tag = "type")]
     enum Block {
         Text {
-            #[serde(alias = "colour")]
             style: Style,
         },
         #[serde(other)]
@@ -157,6 +156,7 @@ fn no_attribute_of_serde_hides_new_data() {
     #[derive(Clone, PartialEq, Serialize, Deserialize)]
     enum Style {
         Bold,
+        Size(u8),
         #[serde(other)]
         Plain,
     }
@@ -165,9 +165,9 @@ fn no_attribute_of_serde_hides_new_data() {
         serde_json::from_value::<Fugue<V>>(json!(list)).is_ok()
     }
 
-    assert!(reads::<Block>(json!({"type": "Text", "colour": "Bold", "added": null})));
+    assert!(reads::<Block>(json!({"type": "Text", "style": "Bold", "added": null})));
     // A stamp has a field `time` too.
-    assert!(!reads::<Block>(json!({"type": "Text", "style": "Bold", "time": 1})));
+    assert!(!reads::<Block>(json!({"type": "Text", "style": {"Size": 9}, "time": 1})));
     assert!(!reads::<Block>(json!({"type": "Text", "style": "Bold", "added": []})));
     assert!(!reads::<Block>(json!({"type": "Video"})));
     assert!(reads::<Style>(json!("Plain")) && !reads::<Style>(json!("Italic")));

@@ -96,6 +96,10 @@ fn open_bytes<T: Serialize + DeserializeOwned + PartialEq + Debug>(name: &str) -
 fn binary_forms_open_as_they_were_saved() {
     assert_eq!(open_bytes::<Fugue<char>>("Fugue"), (open("Fugue"), true));
     assert_eq!(open_bytes::<Board>("Board"), (open("Board"), true));
+    // The derived reader is the upgrade step for unmarked data that does not begin with a list.
+    let mut unmarked = postcard::Deserializer::from_bytes(&[0; 10]);
+    assert_eq!(Board::deserialize(&mut unmarked), Ok(Board::default()));
+
     let (matrix, is_unchanged) = open_bytes::<MatrixClock>("MatrixClock");
     assert!(matrix.own_row().get(ANNA) == 1 && is_unchanged);
     let (siblings, is_unchanged) = open_bytes::<DottedVersionVectorSet<u8>>("DottedVersionVectorSet");

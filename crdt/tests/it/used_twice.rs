@@ -115,7 +115,9 @@ fn a_loaded_copy_refuses_updates_under_an_old_id() {
         assert_eq!(joined.carry_out(drawn, &change), Err(CrdtError::Restored { replica: drawn }));
         // Anna may have made her first update after the backup.
         for replica in [drawn, ANNA] {
-            assert_eq!(loaded.carry_out(replica, &change), Err(CrdtError::Restored { replica }));
+            for change in [&change, &Change::Tag { topic: 0, tag: 0 }] {
+                assert_eq!(loaded.carry_out(replica, change), Err(CrdtError::Restored { replica }));
+            }
         }
 
         loaded.carry_out(new, &change).expect(GOOD);
