@@ -1,7 +1,7 @@
 //! Makes a certificate authority for development, and certificates for the nodes of a cluster and for a
 //! client.
 use std::{
-    fs::{self, OpenOptions},
+    fs,
     io::Write,
     path::{Path, PathBuf},
     time::{Duration, SystemTime, UNIX_EPOCH},
@@ -98,10 +98,7 @@ fn params(subject: &str, names: Vec<String>, expires: SystemTime) -> Result<Cert
 
 fn save(folder: &Path, name: &str, certificate: &str, key: &KeyPair) -> Result<(), Error> {
     let path = folder.join(format!("{name}.key"));
-    let mut options = OpenOptions::new();
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let file = options.write(true).create(true).truncate(true).open(&path);
+    let file = crate::driver::private_file().create(true).truncate(true).open(&path);
     file.and_then(|mut file| file.write_all(key.serialize_pem().as_bytes())).map_err(Error::file(&path))?;
     let path = path.with_extension("pem");
     fs::write(&path, certificate).map_err(Error::file(&path))

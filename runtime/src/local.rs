@@ -1,7 +1,7 @@
 //! [`Local`]: a cluster whose nodes are child processes of this one, as `synod cluster` and the torture test run it.
 use std::{
     ffi::OsString,
-    fs::{self, OpenOptions},
+    fs,
     path::PathBuf,
     process::{Child, Command, ExitStatus, Stdio},
     thread,
@@ -104,7 +104,10 @@ impl Local {
             return Ok(());
         }
         let path = self.log(id);
-        let log = || OpenOptions::new().create(true).append(true).open(&path).map_err(Error::file(&path));
+        // A panic or a decoding error may quote a value.
+        let log = || {
+            crate::driver::private_file().create(true).append(true).open(&path).map_err(Error::file(&path))
+        };
         let mut command = Command::new(&self.launch.program);
         if let Some(max) = max_files {
             command = Command::new("sh");

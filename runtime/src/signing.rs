@@ -4,7 +4,7 @@
 //! Byzantine node relays it.
 use std::{
     collections::VecDeque,
-    fs::{self, OpenOptions},
+    fs,
     io::Write,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
@@ -53,10 +53,7 @@ pub fn write(folder: &Path, nodes: u32) -> Result<(), Error> {
             SystemRandom::new()
                 .fill(&mut seed)
                 .map_err(|_| Error::Machine("the system gives no random numbers".into()))?;
-            let mut options = OpenOptions::new();
-            #[cfg(unix)]
-            std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-            let file = options.write(true).create_new(true).open(&path);
+            let file = crate::driver::private_file().create_new(true).open(&path);
             file.and_then(|mut file| file.write_all(&seed).and_then(|()| file.sync_all()))
                 .map_err(Error::file(&path))?;
         }

@@ -1,6 +1,7 @@
 //! `synod lab export`: a template repository for a class to clone, and autograders for its staff.
 use std::{
     fs,
+    io::Write,
     path::{self, Component, Path, PathBuf},
 };
 
@@ -233,7 +234,13 @@ fn write_autograders(checkout: &Checkout, assignments: &[Assignment<'_>], folder
     let mut text = String::new();
     for assignment in assignments {
         let path = folder.join(assignment.file_name());
-        fs::write(&path, assignment.autograder(checkout)?).map_err(Error::at(&path))?;
+        let archive = assignment.autograder(checkout)?;
+        let mut options = fs::File::options();
+        #[cfg(unix)]
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        let file = options.write(true).create_new(true).open(&path);
+        file.and_then(|mut file| file.write_all(&archive)).map_err(Error::at(&path))?;
+
         let points = assignment.lab.only(assignment.parts, true)?.points();
         text += &format!("{}: a Gradescope autograder for {points} points.\n", word(&path));
     }

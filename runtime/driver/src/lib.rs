@@ -34,6 +34,6 @@ pub use salvage::{FirstRecords, Salvage, SalvagedData, Seed, salvage, salvage_ra
 
 // These modules record each node's steps from a boot to its end, and merge those recordings into one trace.
 mod recorder;
-pub use recorder::{Recorder, RecordingHeader, record_fault, record_fault_event};
+pub use recorder::{Recorder, RecordingHeader, private_file, record_fault, record_fault_event};
 mod merge;
 pub use merge::{MergeError, Merged, merge};

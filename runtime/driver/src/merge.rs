@@ -18,7 +18,7 @@ use std::{
 
 use serde_json::{Value as Json, json};
 
-use crate::recorder::{FAULTS_FILE, RECORDING_SUFFIX, SCHEMA};
+use crate::recorder::{FAULTS_FILE, RECORDING_SUFFIX, SCHEMA, private_file};
 
 mod calls;
 use calls::CallOrder;
@@ -333,7 +333,10 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         "schema": "synod.trace/1", "algorithm": header["algorithm"], "seed": 0, "nodes": header["nodes"],
         "config": { "cluster": header["cluster"], "real": true }, "node_config": header["node_config"],
     });
-    let mut out = io::BufWriter::new(File::create(trace).map_err(io_error_at(trace))?);
+    // An earlier trace would keep its mode.
+    let _ = fs::remove_file(trace);
+    let mut out =
+        io::BufWriter::new(private_file().create_new(true).open(trace).map_err(io_error_at(trace))?);
     writeln!(
         out,
         "{{\"schema\":{},{}",

@@ -53,7 +53,9 @@ impl Recorder {
     pub fn create(folder: &Path, header: &RecordingHeader) -> io::Result<Recorder> {
         let RecordingHeader { cluster, algorithm, nodes, node_config, node, life, disk, booted } = header;
         fs::create_dir_all(folder)?;
-        let file = File::create_new(folder.join(format!("{node}-life-{life}{RECORDING_SUFFIX}")))?;
+        let file = private_file()
+            .create_new(true)
+            .open(folder.join(format!("{node}-life-{life}{RECORDING_SUFFIX}")))?;
         let first = json!({
             "schema": SCHEMA, "cluster": cluster, "algorithm": algorithm, "nodes": nodes, "node_config": node_config,
             "node": node.0, "life": life, "disk": disk, "booted": nanos(*booted),
@@ -93,6 +95,15 @@ pub fn record_fault(folder: &Path, what: &str) -> io::Result<()> {
 /// Fails if the folder cannot be written to.
 pub fn record_fault_event(folder: &Path, what: &str, event: &FaultEvent) -> io::Result<()> {
     append_fault(folder, json!({ "what": what, "fault_event": event }))
+}
+
+/// Returns the options for writing a file that only its owner can read, because it has stored values or a key.
+pub fn private_file() -> OpenOptions {
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options.write(true);
+    options
 }
 
 fn append_fault(folder: &Path, mut line: serde_json::Value) -> io::Result<()> {

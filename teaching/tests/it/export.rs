@@ -326,11 +326,18 @@ fn a_refused_export_writes_nothing() {
 }
 
 #[test]
-fn an_autograder_is_not_written_into_an_earlier_export() {
+fn an_autograder_is_private_and_not_written_into_an_earlier_export() {
     let dir = folder("export-staff");
     std::fs::create_dir_all(dir.join("class/.github/workflows")).unwrap();
     std::fs::write(dir.join("class/.github/workflows/points.yml"), "").unwrap();
     let (code, _, text) = lab(&dir, "export ping --gradescope class/staff");
     assert!(code == Some(2) && text.contains("outside of the class's repository"), "{text}");
     assert!(!dir.join("class/staff").exists());
+
+    assert_eq!(lab(&dir, "export ping --gradescope staff").0, Some(0));
+    #[cfg(unix)]
+    assert_eq!(
+        std::os::unix::fs::MetadataExt::mode(&fs::metadata(dir.join("staff/ping.zip")).unwrap()) & 0o077,
+        0
+    );
 }

@@ -1,7 +1,7 @@
 //! `synod torture`: injects faults into real processes, and checks the clients' history.
 use std::{
     collections::BTreeSet,
-    fs::{self, File},
+    fs,
     io::{self, BufWriter, Write},
     ops::Range,
     path::{Path, PathBuf},
@@ -279,7 +279,10 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     let calls: Vec<_> = std::mem::take(&mut report.calls).into_iter().map(call).collect();
     let history = (entry.real.history)(&calls).map_err(|why| Failure::internal(anyhow!("{why}")))?;
     let path = out.join("history.jsonl");
-    let written = File::create(&path)
+    let written = synod_runtime::driver::private_file()
+        .create(true)
+        .truncate(true)
+        .open(&path)
         .map(BufWriter::new)
         .and_then(|mut file| history.write(&mut file).and_then(|()| file.flush()));
     written.map_err(unwritable(&path))?;
