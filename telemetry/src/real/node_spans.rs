@@ -24,7 +24,7 @@ use crate::{
     Detail,
     attribute::{Attribute, key},
     elections::campaign::Trigger,
-    narrator::{Narrator, TraceKey, TraceKind, title_without_values, verdict_in_step},
+    narrator::{Narrator, TraceKey, TraceKind, Verdict, title_without_values, verdict_in_step},
 };
 
 /// Says which spans a [`NodeSpans`] makes, and where they go.
@@ -145,7 +145,9 @@ impl<N: Node> NodeSpans<N> {
             }
             StepKind::Sent { cause, effect, .. } => for_packet = open_spans.mark_sent(*cause, *effect),
             StepKind::Called { caller, request, .. } => {
-                let name = &|| self.narrator.request_name(request);
+                let exports_texts = open_spans.rules.exports_texts;
+                let name =
+                    &|| if exports_texts { self.narrator.request_name(request) } else { "call".into() };
                 for_packet = Some((open_spans.begin_call(*caller, parent, headers, name), None));
             }
             StepKind::Returned { caller, answer, .. } => match &**answer {
@@ -236,6 +238,14 @@ impl<N: Node> NodeSpans<N> {
         let node = open_spans.settings.node;
         let now = open_spans.now;
         let exports_fields = open_spans.rules.exports_fields;
+        let exports_texts = open_spans.rules.exports_texts;
+        let exportable = |verdict: Verdict| {
+            if exports_texts {
+                verdict
+            } else {
+                Verdict { text: verdict.text_without_values().to_owned().into(), ..verdict }
+            }
+        };
         let effects = step.what.effects();
         let trigger = match &step.what {
             StepKind::Handled { input, .. } => open_spans.elections.timers.trigger(node, input, Time(now)),
@@ -293,7 +303,8 @@ impl<N: Node> NodeSpans<N> {
             match effect {
                 Effect::Event(event) => {
                     if is_vote_request && grant_or_refusal.is_none() {
-                        grant_or_refusal = verdict_in_step(&mut **narrator, node, step, event);
+                        grant_or_refusal =
+                            verdict_in_step(&mut **narrator, node, step, event).map(exportable);
                     }
                     if scope.context.is_sampled {
                         events.push((now, event.name(), fields_if(exports_fields, event)));
@@ -335,7 +346,7 @@ impl<N: Node> NodeSpans<N> {
             match effect {
                 Effect::Send(to, message) => {
                     // A yes or no in the message itself overrides the one from the events.
-                    grant_or_refusal = narrator.answer(message).or(grant_or_refusal);
+                    grant_or_refusal = narrator.answer(message).map(exportable).or(grant_or_refusal);
                     // The note of a reply to a vote request has the verdict. The tracker gives a candidate's
                     // vote request its id, and lets a new leader's other messages point to the trace of its
                     // victory.

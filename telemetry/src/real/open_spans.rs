@@ -241,7 +241,8 @@ impl OpenSpans {
         }
         let scope = self.new_trace(trace_key.trace_kind);
         // A span's name must be generic, so the title is cut before its first number or other value.
-        let name = title_without_values(&trace_key.title()).to_owned();
+        let title = if self.rules.exports_texts { trace_key.title() } else { "trace".into() };
+        let name = title_without_values(&title).to_owned();
         let root = self.open_root(&scope, trace_key.trace_kind, name);
         // A trace without an outcome is written at once, because its root would be lost if the process were
         // killed.
@@ -278,7 +279,8 @@ impl OpenSpans {
             }
         }
         if let Some(outcome) = outcome {
-            self.end(&id, &outcome);
+            let is_exported = self.rules.exports_texts || matches!(outcome, std::borrow::Cow::Borrowed(_));
+            self.end(&id, if is_exported { &outcome } else { "ended" });
         }
     }
 
@@ -307,8 +309,10 @@ impl OpenSpans {
             end: self.now,
         };
         self.batch.add(&header, |span| {
-            // This attribute holds the title of the trace.
-            span.displayed(key::STORY, id);
+            if self.rules.exports_texts || matches!(id, TraceName::Call(..)) {
+                // This attribute holds the title of the trace.
+                span.displayed(key::STORY, id);
+            }
             if let Some(outcome) = outcome {
                 span.text(key::OUTCOME, outcome);
             }

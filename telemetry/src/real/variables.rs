@@ -27,6 +27,9 @@ pub struct Rules {
     pub delay: Duration,
     /// Spans have the fields of messages and events, which include keys and values. That is off by default.
     pub exports_fields: bool,
+    /// Spans have the reasons for votes, the titles and the outcomes that the narrator formats. Those of a
+    /// user's algorithm may quote values, so that is off by default.
+    pub exports_texts: bool,
 }
 
 impl Default for Rules {
@@ -38,6 +41,7 @@ impl Default for Rules {
             takes_baggage: true,
             delay,
             exports_fields: false,
+            exports_texts: false,
         }
     }
 }
@@ -65,12 +69,14 @@ impl Variables<'_> {
         };
         let propagators = self.choices("OTEL_PROPAGATORS", &["tracecontext", "baggage", "none"]);
         let has = |name| propagators.as_ref().is_none_or(|list| list.contains(&name));
+        let exports_fields = self.choice("SYNOD_OTLP_FIELDS", &["true", "false"]) == Some("true");
         let rules = Rules {
             is_parent_based: sampler.starts_with("parentbased"),
             takes_trace_context: has("tracecontext"),
             takes_baggage: has("baggage"),
             delay: self.millis("OTEL_BSP_SCHEDULE_DELAY").unwrap_or(Rules::default().delay),
-            exports_fields: self.choice("SYNOD_OTLP_FIELDS", &["true", "false"]) == Some("true"),
+            exports_fields,
+            exports_texts: exports_fields,
         };
         (rules, ratio)
     }

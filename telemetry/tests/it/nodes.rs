@@ -3,6 +3,7 @@
 //! The steps come from 2 simulated seconds of a toy election algorithm. The mock collectors explain their
 //! errors with "no room", and rejected spans with "too old".
 use std::{
+    collections::HashMap,
     sync::{
         Barrier,
         mpsc::{self, Receiver},
@@ -14,10 +15,10 @@ use opentelemetry_proto::tonic::{
     collector::metrics::v1::ExportMetricsServiceRequest,
     metrics::v1::{AggregationTemporality, NumberDataPoint, metric::Data, number_data_point::Value},
 };
-use synod_protocol::{NodeId, Place};
+use synod_protocol::{NodeId, Place, StepKind};
 use synod_telemetry::{
-    Detail, LeadershipChange, Narrator,
-    real::{Batch, Export, Measured, Measurement, NodeSpans, Resource, Settings},
+    Detail, LeadershipChange, Milestone, Narrator, TraceKey, Verdict,
+    real::{Batch, Export, Measured, Measurement, NodeSpans, Resource, Rules, Settings},
 };
 
 use crate::{
@@ -43,28 +44,45 @@ pub(crate) fn start_export(endpoint: &str, variables: &[(&str, &str)]) -> (Expor
     (export.expect("the settings are valid"), lines)
 }
 
-/// Returns the batches of spans that a node makes in a short run.
-fn batches(node: NodeId, narrator: impl Narrator<ToyNode> + 'static) -> Vec<Batch> {
+/// Returns the batches of spans that three nodes make in a short run, which pass their contexts on.
+fn batches<R: Narrator<ToyNode> + 'static>(narrator: impl Fn() -> R, rules: Rules) -> Vec<Batch> {
     let (sink, batches) = mpsc::channel();
-    let sink = Box::new(move |batch| sink.send(batch).expect("the test takes it"));
-    let sampling_ratio = 1.0;
-    let settings =
-        Settings { cluster: "test".into(), node, detail: Detail::Everything, ratio: sampling_ratio, sink };
-    let mut span_builder = NodeSpans::new(settings, Box::new(narrator));
-    let seed = 1;
-    let seconds = 2;
-    for step in toy::run(toy::fault_free(seed, seconds)).iter().filter(|step| step.place == Place::Node(node))
-    {
-        let parent_span = None;
-        span_builder.step(step, parent_span);
+    let mut builders = [1, 2, 3].map(NodeId).map(|node| {
+        let sink = sink.clone();
+        let sink = Box::new(move |batch| sink.send(batch).expect("the test takes it"));
+        let settings =
+            Settings { cluster: "test".into(), node, detail: Detail::Everything, ratio: 1.0, sink };
+        NodeSpans::new(settings, Box::new(narrator())).with(rules)
+    });
+
+    let mut packets = HashMap::new();
+    for step in &toy::run(toy::fault_free(1, 2)) {
+        let Place::Node(node) = step.place else { continue };
+        let (parent, headers) = match step.what {
+            StepKind::Handled { packet: Some(packet), .. } => packets.remove(&packet).flatten().unzip(),
+            _ => (None, None),
+        };
+        let attached = builders[node.0 as usize - 1].step_with(step, parent, headers.flatten());
+        if let StepKind::Sent { packet, .. } = step.what {
+            packets.insert(packet, attached);
+        }
     }
-    drop(span_builder);
+    drop(builders);
     batches.try_iter().collect()
 }
 
-/// Returns the largest batch of n1.
+/// Returns the spans as a collector gets them.
+fn collected(batches: Vec<Batch>) -> Vec<normalized::NormalizedSpan> {
+    let (received, address) = grpc_collector(|_| Reply::Accepts);
+    let (export, _log) = start_export(&address.to_string(), &[("PROTOCOL", "grpc")]);
+    batches.into_iter().for_each(export.sink());
+    export.finish(TIMEOUT);
+    normalized::from_otlp(&received.requests())
+}
+
+/// Returns the largest batch.
 pub(crate) fn batch() -> Batch {
-    let largest = batches(NodeId(1), toy::ToyNarrator::default()).into_iter().max_by_key(Batch::count);
+    let largest = batches(toy::ToyNarrator::default, Rules::default()).into_iter().max_by_key(Batch::count);
     largest.filter(|batch| batch.count() > 3).expect("n1 has spans")
 }
 
@@ -84,17 +102,30 @@ impl Narrator<ToyNode> for SilentLeaders {
     fn leader(&self, view: &node::View) -> Option<NodeId> {
         self.0.get(view.term as usize).copied().map(NodeId)
     }
+
+    fn verdict(&mut self, _: NodeId, _: &node::Event) -> Option<Verdict> {
+        Some(Verdict::no("secret"))
+    }
+
+    fn milestones(&mut self, node: NodeId, _: &node::Event) -> Vec<Milestone> {
+        let trace = TraceKey::attempt(node, "secret");
+        vec![Milestone::of(trace.clone()), Milestone::end(trace, String::from("secret"))]
+    }
+}
+
+#[test]
+fn the_texts_that_a_narrator_formats_are_exported_only_if_the_user_asks() {
+    let exported = |rules| format!("{:?}", collected(batches(|| SilentLeaders(&[]), rules)));
+    assert!(!exported(Rules::default()).contains("secret"));
+    let asked = Rules::from_environment(&|name| (name == "SYNOD_OTLP_FIELDS").then(|| "true".into()));
+    assert!(exported(asked).contains("no: secret (RequestVote)"));
 }
 
 #[test]
 fn an_election_names_the_last_known_leader_although_the_winner_never_heard_it() {
     for (leaders, title) in [(&[9][..], " leads after n9"), (&[9, 8], " leads after n8")] {
-        let (received, address) = grpc_collector(|_| Reply::Accepts);
-        let (export, _log) = start_export(&address.to_string(), &[("PROTOCOL", "grpc")]);
-        (1..=3).flat_map(|id| batches(NodeId(id), SilentLeaders(leaders))).for_each(export.sink());
-        export.finish(TIMEOUT);
-        let names: Vec<_> =
-            normalized::from_otlp(&received.requests()).into_iter().map(|span| span.name).collect();
+        let spans = collected(batches(|| SilentLeaders(leaders), Rules::default()));
+        let names = Vec::from_iter(spans.into_iter().map(|span| span.name));
         assert!(names.iter().any(|name| name.ends_with(title)), "{names:?}");
         // An election's trace normally shows the old leader's last heartbeat, but these leaders have sent
         // none.
