@@ -13,7 +13,7 @@ use synod_protocol::{
     replica::Replica,
 };
 
-use crate::{Chain, Config, Configurations, Index, Persistent, Reads, RoleName};
+use crate::{Chain, Config, Configuration, Configurations, Index, Persistent, Reads, RoleName};
 
 /// A fact that only the status shows. No handler reads it, so nodes that differ only in it are equal, and the
 /// model checker visits them once.
@@ -128,6 +128,7 @@ impl<S: StateMachine> Chain<S> {
         let servers = config.servers.clone();
         report.needs.push(Need::Chain { masters, servers, least: config.least, is_in_chain, last });
         report.needs.push(Need::Neighbours(self.needed_neighbours()));
+        report.needs.push(self.configuration.ends_needed());
         report.snapshot_index = Some(last);
         report.awaits_admission = self.is_nobody();
 
@@ -154,6 +155,15 @@ impl<S: StateMachine> Chain<S> {
         let is_needed = |server: &NodeId| self.configuration.is_member(*server) || self.has_handed_over();
         let successor = self.successor().filter(is_needed);
         self.configuration.predecessor(self.id).into_iter().chain(successor).collect()
+    }
+}
+
+impl Configuration {
+    /// Any node takes calls, and passes them on to the head or the tail. So it has to reach both.
+    #[doc(hidden)]
+    pub fn ends_needed(&self) -> Need {
+        let among: Vec<NodeId> = self.head().into_iter().chain(self.tail()).collect();
+        Need::Peers { count: among.len(), among, called: "ends of the chain" }
     }
 }
 

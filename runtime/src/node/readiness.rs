@@ -149,8 +149,9 @@ impl Readiness {
         match need {
             Need::Leader { last_index } => self.check_replica(report, *last_index, peers, now),
             Need::Peers { count, among, called: plural_noun } => {
+                // The answers come back over the peer's own stream.
                 let is_reached =
-                    |node: &&NodeId| **node == self.id || peers.iter().any(|(peer, _)| peer == *node);
+                    |node: &&NodeId| **node == self.id || self.own_broken_link(&[**node], peers).is_none();
                 match among.iter().filter(is_reached).count() {
                     reached if reached < *count => {
                         Err(format!("it reaches {reached} {plural_noun}, and needs {count}"))
