@@ -62,6 +62,9 @@ macro_rules! forward {
     (@format_response $call:expr) => {
         fn format_response(response: &<Self::Node as $crate::Node>::Response) -> String { $call(response) }
     };
+    (@is_refusal $call:expr) => {
+        fn is_refusal(response: &<Self::Node as $crate::Node>::Response) -> bool { $call(response) }
+    };
 
     // These methods say what a run checks, and what its faults and scenarios wait for.
     (@promise $value:expr) => {

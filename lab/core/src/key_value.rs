@@ -23,6 +23,11 @@ const DEFAULT_READ_PERCENT: u32 = 50;
 static DEFAULT_WORKLOAD: LazyLock<Workload> =
     LazyLock::new(|| Workload::new(DEFAULT_KEYS, Skew::Zipf, DEFAULT_READ_PERCENT, Values::Unique));
 
+/// Says whether the store has not made a write.
+pub fn is_refusal(output: &Output) -> bool {
+    matches!(output, Output::Refused(_) | Output::Set(false))
+}
+
 /// Returns the command for a client's `nth` call in the default workload.
 pub fn command(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
     DEFAULT_WORKLOAD.command(client, nth, || draws.bits())

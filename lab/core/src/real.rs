@@ -37,6 +37,8 @@ pub struct Real {
     pub typed: fn(&str) -> Result<String, String>,
     /// Says whether a client that gets this response can make no further call.
     pub ends_session: fn(&str) -> bool,
+    /// Says whether a response refuses its request.
+    pub is_refusal: fn(&str) -> bool,
     /// Returns the name of the consistency guarantee.
     pub promise: fn() -> &'static str,
     /// Converts the calls of real clients into a history for the consistency checker.
@@ -69,6 +71,7 @@ impl Real {
             request: request::<A>,
             typed: |text| Ok(serde_json::to_string(&A::parse_request(ClientId(1), text)?).unwrap_or_default()),
             ends_session: ends_session::<A>,
+            is_refusal: |response| parse_json(response).is_ok_and(|response| A::is_refusal(&response)),
             promise: || A::promise().name(),
             history: history::<A>,
         }
@@ -80,7 +83,13 @@ pub(crate) fn unbooted<A: Simulated>(
     node_config: &Json,
     spans: Option<spans::Settings>,
 ) -> Box<dyn Unbooted> {
-    let rules = Rules::from_environment(&|name| env::var(name).ok());
+    // A deployment tells the runtime which settings may change, and when the node is ready. If the algorithm
+    // declares none, that of its node type applies.
+    let deployment = A::deployment().or(A::Node::default_deployment());
+
+    let mut rules = Rules::from_environment(&|name| env::var(name).ok());
+    // A user's state machine has no part in the texts of the algorithm that replicates it.
+    rules.exports_texts |= A::IS_BUILT_IN || deployment.replica.is_some();
     let span_builder = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
     let tracer = span_builder.map(|span_builder| Box::new(SpanTracer(span_builder)) as _);
     // Fault injection prefers the leader, if there is one. A user's algorithm may be older than `HAS_LEADER`,
@@ -92,9 +101,6 @@ pub(crate) fn unbooted<A: Simulated>(
         tracer,
     };
 
-    // A deployment tells the runtime which settings may change, and when the node is ready. If the algorithm
-    // declares none, that of its node type applies.
-    let deployment = A::deployment().or(A::Node::default_deployment());
     // Both calls erase the node's type. Synod's own algorithms get the compact encoding, and a user's gets
     // the one with field names.
     if A::IS_BUILT_IN { setup.deployed_compactly(deployment) } else { setup.deployed(deployment) }

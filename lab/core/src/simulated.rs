@@ -63,7 +63,7 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// |---|---|
 /// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`reuse_response`](Self::reuse_response), [`load`](Self::load), [`random_workload`](Self::random_workload), [`ends_session`](Self::ends_session) |
 /// | Safety | [`properties`](Self::properties), [`confirmed_reads`](Self::confirmed_reads) |
-/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`pending_work`](Self::pending_work), [`disagreement`](Self::disagreement) |
+/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`is_refusal`](Self::is_refusal), [`pending_work`](Self::pending_work), [`disagreement`](Self::disagreement) |
 /// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`max_down`](Self::max_down), [`must_restart`](Self::must_restart), [`is_fault_target`](Self::is_fault_target), [`has_rejoined`](Self::has_rejoined) |
 /// | Byzantine faults | [`byzantine`](Self::byzantine), [`re_sign`](Self::re_sign), [`COMPOSE`](Self::COMPOSE) |
 /// | Node configuration | [`random_config`](Self::random_config), [`real_config`](Self::real_config), [`deployment`](Self::deployment), [`SAME_ON_ALL_NODES`](Self::SAME_ON_ALL_NODES), [`losing_disks`](Self::losing_disks), [`with_clock_drift`](Self::with_clock_drift) |
@@ -199,6 +199,11 @@ pub trait Simulated: Algorithm {
     fn takes_effect(response: &ResponseOf<Self>) -> bool {
         let _ = response;
         true
+    }
+
+    /// Says whether `synod call` fails with this response. By default, it does unless the call takes effect.
+    fn is_refusal(response: &ResponseOf<Self>) -> bool {
+        !Self::takes_effect(response)
     }
 
     /// Describes a node's unfinished work, as text that follows its name: `has given the lock to n3`. After

@@ -54,6 +54,10 @@ impl<M: Workload> Simulated for MultiPaxos<M> {
         state_renderer: |node: &Self::Node| state_view::votes(node, |command| readable(command)),
     }
 
+    fn is_refusal(response: &Response<M::Output>) -> bool {
+        matches!(response, Response::Refused(_))
+    }
+
     fn format_request(request: &Request<M::Command>) -> String {
         machine::format_request::<Self::Node>(request)
     }

@@ -56,6 +56,10 @@ impl<M: Workload> Simulated for Raft<M> {
         state_renderer: |node: &Server<M>| state_view::without_state(node, |command| readable(command)),
     }
 
+    fn is_refusal(response: &Response<M::Output>) -> bool {
+        matches!(response, Response::Denied(_))
+    }
+
     fn format_request(request: &Request<M::Command>) -> String {
         machine::format_request::<Self::Node>(request)
     }

@@ -66,6 +66,7 @@ impl Algorithm for Pbft {
 impl Simulated for Pbft {
     crate::forward! {
         request: key_value::command,
+        is_refusal: key_value::is_refusal,
         load: key_value::read_load,
         parse_request: key_value::short::parse_request,
         renumber: key_value::renumber,

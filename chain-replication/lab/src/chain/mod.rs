@@ -128,6 +128,7 @@ impl<R: Answered> Algorithm for ChainReplication<R> {
 impl<R: Answered> Simulated for ChainReplication<R> {
     crate::forward! {
         request: key_value::command,
+        is_refusal: key_value::is_refusal,
         load: key_value::read_load,
         random_workload: key_value::drawn,
         parse_request: key_value::short::parse_request,

@@ -101,6 +101,7 @@ impl Algorithm for ChainRaft {
 impl Simulated for ChainRaft {
     crate::forward! {
         request: Chain::request,
+        is_refusal: key_value::is_refusal,
         load: key_value::read_load,
         random_workload: key_value::drawn,
         parse_request: key_value::short::parse_request,
@@ -259,8 +260,9 @@ fn report(node: &ChainRaftNode, config: &Config) -> Report {
     match (node.master(), node.chain()) {
         (Some(master), _) => {
             let role = if master.is_leader() { "leading master" } else { "master" };
-            let report = synod_raft_lab::raft::report(master).role(role);
+            let mut report = synod_raft_lab::raft::report(master).role(role);
             let decided = master.state_machine();
+            report.needs.push(decided.current.ends_needed());
             decided.note_other_least(&config.chain, report).list("chain", &decided.current.chain)
         }
         (_, Some(server)) => {

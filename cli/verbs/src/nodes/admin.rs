@@ -112,6 +112,7 @@ fn snapshot(config: &Config, node: u32) -> Result<Exit, Failure> {
             "n{node} does not know that its last {} entries are committed, so they stay, with any deleted values; repeat this when it is ready",
             last - committed
         );
+        return Ok(Exit::Violated);
     }
     Ok(Exit::Holds)
 }
@@ -127,7 +128,7 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     let chain_serves = std::cell::Cell::new(None);
     let described = |status: &StatusResponse| {
         let Description { role: declared, details } = client.describe(NodeId(status.id)).unwrap_or_default();
-        // Replicated masters are ready without their chain, so only a server shows that the chain works.
+        // Replicated masters are ready with a chain that is too short, so only a server shows that the chain works.
         if details.iter().any(|it| it.name == "chain") {
             let is_master = declared.as_ref().is_some_and(|role| role.ends_with("master"));
             chain_serves.update(|before| before.max(Some(status.ready && !is_master)));

@@ -272,7 +272,20 @@ pub(super) fn call(CallArgs { request, at, trace, config, timeout }: &CallArgs) 
         let mut client = at.client(&config)?;
         let outcome = super::leave::call(&mut client, &config, &json, at.node.is_some(), *timeout);
         warn_of_second_cluster(&client);
-        print(outcome?, &Operation::Call(json))
+        let outcome = outcome?;
+        let exit = print(outcome.clone(), &Operation::Call(json))?;
+
+        // Only the algorithm's types tell a refusal from another response.
+        let ask = || super::recovery::ask_for_algorithm(&config, CALL_TIMEOUT);
+        let algorithm = algorithm
+            .map_or_else(ask, Ok)
+            .map_err(|failure| Failure { exit: Exit::Inconclusive, ..failure })?;
+        if let (Some(entry), Outcome::Json(response)) = (algorithms::find(&algorithm), &outcome)
+            && (entry.real.is_refusal)(response)
+        {
+            return Err(Failure::usage(anyhow!("the call was refused")));
+        }
+        Ok(exit)
     })
 }
 

@@ -76,6 +76,10 @@ impl Simulated for Chord {
         narrator: state_view::ChordNarrator,
     }
 
+    fn is_refusal(response: &Response) -> bool {
+        matches!(response, Response::NoSuchNode | Response::InBase)
+    }
+
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
         clients::Mix::DEFAULT.request(client, nth, draws)
     }

@@ -104,6 +104,13 @@ impl Simulated for MultiPaxos {
         narrator: MultiPaxosNarrator::default(),
     }
 
+    fn is_refusal(response: &Response) -> bool {
+        match response {
+            Response::Output(output) => key_value::is_refusal(output),
+            other => matches!(other, Response::Refused(_)),
+        }
+    }
+
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
         key_value::command(client, nth, draws).into()
     }

@@ -69,6 +69,13 @@ impl Simulated for FullRaft {
         has_rejoined: has_rejoined,
     }
 
+    fn is_refusal(response: &Response<Output>) -> bool {
+        match response {
+            Response::Output(output) => key_value::is_refusal(output),
+            other => matches!(other, Response::Denied(_)),
+        }
+    }
+
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<Command> {
         Raft::request(client, nth, draws).into()
     }

@@ -97,6 +97,7 @@ impl Algorithm for Raft {
 impl Simulated for Raft {
     crate::forward! {
         request: key_value::command,
+        is_refusal: key_value::is_refusal,
         load: key_value::read_load,
         random_workload: key_value::drawn,
         parse_request: key_value::short::parse_request,

@@ -84,6 +84,10 @@ impl Simulated for Snapshot {
         narrator: spans::SnapshotNarrator,
     }
 
+    fn is_refusal(response: &Response<Example>) -> bool {
+        matches!(response, Response::Refused(_) | Response::UnderWay(_))
+    }
+
     /// A client that reads is sent to the collector and stays there, so only one client of four does.
     fn request(client: ClientId, _: u64, draws: &mut Draws) -> Request<Pay> {
         match draws.below(8) {

@@ -92,6 +92,13 @@ impl Simulated for Sharded {
         format_response: format_response,
     }
 
+    fn is_refusal(response: &Response<Output>) -> bool {
+        match response {
+            Response::Output(output) => synod_lab_core::key_value::is_refusal(output),
+            other => matches!(other, Response::Denied(_)),
+        }
+    }
+
     fn captions() -> Option<Box<dyn Captions<ShardedNode>>> {
         Some(in_sentences(Described::<ShardedNode>::by(Event::describe), phrases::phrase))
     }
