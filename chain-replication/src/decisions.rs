@@ -55,7 +55,7 @@ impl Change {
             Change::Name { server, of, .. } => {
                 note(ChainEvent::Named { epoch, server: *server, was_known: of.is_some() });
             }
-            Change::Exclude { .. } | Change::Begin { .. } => {
+            Change::Exclude { .. } | Change::Begin { .. } | Change::SkipTo(_) => {
                 note(ChainEvent::Excluded { epoch, chain, joining, serves });
             }
         }

@@ -112,6 +112,8 @@ pub enum Change {
         /// The name of the disk that it replaces.
         of: Option<Time>,
     },
+    /// The same chain goes on in this later epoch. A restored cluster thus passes the epochs of its source.
+    SkipTo(Epoch),
 }
 
 impl Configurations {
@@ -132,7 +134,7 @@ impl Configurations {
                 // to it.
                 self.base.retain(|member| of.is_none() || member != server);
             }
-            Change::Exclude { .. } | Change::Admit { .. } | Change::Promote { .. } => {}
+            Change::Exclude { .. } | Change::Admit { .. } | Change::Promote { .. } | Change::SkipTo(_) => {}
         }
 
         // Only a chain that serves can commit updates, so only such a chain replaces the fallback.
@@ -153,6 +155,10 @@ impl Configurations {
             Change::Begin { servers, least } => {
                 let is_first = epoch.0 == 0 && !servers.is_empty();
                 return is_first.then(|| Configuration::first(servers, *least));
+            }
+            Change::SkipTo(later) => {
+                let is_later = epoch.0 > 0 && later > epoch;
+                return is_later.then(|| Configuration { epoch: *later, ..self.current.clone() });
             }
             Change::Exclude { epoch, .. } | Change::Admit { epoch, .. } | Change::Promote { epoch } => *epoch,
             Change::Name { server, disk, of } => {
@@ -176,7 +182,7 @@ impl Configurations {
         }
 
         let (chain, joining) = match change {
-            Change::Begin { .. } => return None,
+            Change::Begin { .. } | Change::SkipTo(_) => return None,
             Change::Exclude { dead, .. } => self.without(|server| dead.contains(&server))?,
             Change::Name { server: lost, .. } => self.without(|server| server == *lost)?,
             Change::Admit { server, .. } => {

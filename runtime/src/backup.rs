@@ -1,5 +1,5 @@
-//! Backups: a copy of one node's log, taken after that node has answered a linearizable read. docs/formats.md
-//! has the format.
+//! Backups. A node sends its log after it has answered a linearizable read, and the receiver keeps only the
+//! data that the log adds up to. docs/formats.md has the format.
 //!
 //! | file | job |
 //! |---|---|
@@ -8,20 +8,24 @@
 //! | `node/backups.rs` | the service of a node |
 //! | `node/restore.rs` | writes the data folders of a new cluster |
 use std::{
-    fs::{self, File, OpenOptions},
+    fs::{self, File},
     io::Write,
     path::{Path, PathBuf},
+    sync::Arc,
     time::Duration,
 };
 
+use serde_json::Value as Json;
 use synod_protocol::NodeId;
-use synod_runtime_log::Replay;
+use synod_runtime_driver::{Salvage, private_file};
+use synod_runtime_log::{Identity, Log, OsFolder, Owner, Replay};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::{Code, Status, Streaming};
 
 use crate::{
     Config, Error, Member, certs,
     error::reason,
+    node::{SEGMENT_BYTES, restore::seed},
     proto::{Piece, TakeRequest, backup_client::BackupClient},
     tls::{self, Tls},
 };
@@ -30,6 +34,7 @@ pub(crate) mod archive;
 mod source;
 
 pub use crate::node::restore::restore;
+use archive::{Original, Pieces};
 pub use source::Source;
 
 /// Either side aborts a backup when the other is silent for this long.
@@ -51,74 +56,116 @@ impl Replay for DiscardRecords {
     }
 }
 
-/// Writes a backup of a running cluster, and returns the node that it is from and its length. `read` is a
-/// linearizable read of the algorithm, in JSON. The file is either complete and verified, or unchanged.
+/// The part of an algorithm in a backup.
+pub struct Plan {
+    /// A linearizable read, in JSON.
+    pub read: String,
+    /// Creates the reader of a node's log.
+    pub salvage: fn() -> Box<dyn Salvage>,
+    /// The backup has the first records of this node, in a cluster with these settings.
+    pub server: (NodeId, Json),
+}
+
+/// Writes a backup of a running cluster, and returns the node that it is from and its length. The file is
+/// either complete and verified, or unchanged.
 ///
 /// # Errors
 /// No node begins a backup within `time_limit`, the transfer breaks, or the file cannot be written or is
 /// another cluster's backup.
-pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> Result<(NodeId, u64), Error> {
+pub fn take(config: &Config, plan: &Plan, path: &Path, time_limit: Duration) -> Result<(NodeId, u64), Error> {
     if path.exists() && !archive::is_backup(path) {
         return Err(Error::Setup(format!(
             "{} exists, and is not a backup; name another file",
             path.display()
         )));
     }
-    let mut temp = TempFile::create(path)?;
-    let (id, bytes) = crate::block_on::BlockingRuntime::new()?.block_on(async {
-        let (id, mut pieces) = open_stream(config, read, time_limit).await?;
-        let transfer_error =
-            |why| Error::Machine(format!("the backup from {id} broke off: {why}; try again"));
-        let mut length = 0;
-        loop {
-            let piece = timeout(IDLE_TIMEOUT, pieces.message())
-                .await
-                .map_err(|_| transfer_error("it is silent".into()))?;
-            let Some(Piece { bytes }) = piece.map_err(|status| transfer_error(reason(&status)))? else {
-                return Ok::<_, Error>((id, length));
-            };
-            temp.file.write_all(&bytes).map_err(Error::file(path))?;
-            length += bytes.len() as u64;
-        }
-    })?;
-    let verification_error = |error| {
+    let temp = TempFolder::beside(path)?;
+    let (received, condensed) = (temp.0.join("received"), temp.0.join("backup"));
+    let id = crate::block_on::BlockingRuntime::new()?
+        .block_on(receive(config, &plan.read, &received, time_limit))?;
+    let backup = condense(&received, plan, &temp.0.join("data"), &condensed).map_err(|error| {
         Error::Machine(format!("the backup from {id} failed verification, and is discarded: {error}"))
-    };
-    let backup = Source::open(&temp.path).map_err(verification_error)?;
-    backup.replay(&mut DiscardRecords).map_err(verification_error)?;
+    })?;
 
-    let earlier = Source::open(path);
-    if let Err(why) = &earlier
-        && begins_like_a_backup(path)
-    {
-        return Err(Error::Setup(format!(
-            "{} may be a backup of another cluster, and cannot be read: {why}. It is unchanged; move it away, or name another file",
-            path.display()
-        )));
-    }
-    if let Some(earlier) = earlier.ok().filter(|earlier| earlier.is_foreign_to(&backup)) {
-        let other = if earlier.identity.cluster == config.name {
-            "another cluster of the same name. If nodes have started with empty folders, it may be the only \
-             copy of the data"
-                .to_owned()
-        } else {
-            format!("another cluster, {}", earlier.identity.cluster.escape_debug())
-        };
-        return Err(Error::Setup(format!(
-            "{} is a backup of {other}. It is unchanged; move it away, or name another file",
-            path.display()
-        )));
-    }
-    temp.replace(path).map_err(Error::file(path))?;
-    Ok((id, bytes))
+    check_replaceable(path, &backup)?;
+    replace(&condensed, path).map(|bytes| (id, bytes)).map_err(Error::file(path))
 }
 
-/// Recognises a backup that is damaged, or that a later release has written.
-fn begins_like_a_backup(path: &Path) -> bool {
-    const NAME: &[u8] = b"synod-backup";
-    let mut start = [0; NAME.len()];
-    std::fs::File::open(path).and_then(|mut file| std::io::Read::read_exact(&mut file, &mut start)).is_ok()
-        && start == NAME
+async fn receive(config: &Config, read: &str, path: &Path, time_limit: Duration) -> Result<NodeId, Error> {
+    let mut file = private_file().create_new(true).open(path).map_err(Error::file(path))?;
+    let (id, mut pieces) = open_stream(config, read, time_limit).await?;
+    let transfer_error = |why| Error::Machine(format!("the backup from {id} broke off: {why}; try again"));
+    loop {
+        let piece = timeout(IDLE_TIMEOUT, pieces.message()).await;
+        let piece = piece.map_err(|_| transfer_error("it is silent".into()))?;
+        let Some(Piece { bytes }) = piece.map_err(|status| transfer_error(reason(&status)))? else {
+            return Ok(id);
+        };
+        file.write_all(&bytes).map_err(Error::file(path))?;
+    }
+}
+
+/// Writes a backup with only the present data, and reads it back. The received log also has deleted and
+/// overwritten values, and the outputs in its sessions.
+fn condense(received: &Path, plan: &Plan, folder: &Path, path: &Path) -> Result<Source, Error> {
+    let source = Source::open(received)?;
+    let (data, recency) = source.salvage((plan.salvage)())?;
+
+    let Identity { cluster, algorithm, node, disk, .. } = source.identity;
+    let owner = Owner { cluster, algorithm, node, replaced_disk: Some(disk) };
+    let files = Arc::new(OsFolder::open(folder).map_err(Error::file(folder))?);
+    let log = Log::open(files, &owner, SEGMENT_BYTES, &mut DiscardRecords)?.log;
+    let (server, settings) = &plan.server;
+    seed(log, &data, settings, *server, data.term)?;
+    drop(data.seed);
+
+    let mut manifest = source.manifest;
+    manifest.original = Some(Original { position: data.position, recency });
+    let write = || {
+        let mut file = private_file().create_new(true).open(path)?;
+        let mut pieces = Pieces::of(folder, manifest)?;
+        while let Some(piece) = pieces.read()? {
+            file.write_all(&piece)?;
+        }
+        file.sync_all()
+    };
+    write().map_err(Error::file(path))?;
+
+    let backup = Source::open(path)?;
+    if backup.salvage((plan.salvage)())?.0.keys != data.keys {
+        return Err(Error::Machine("it does not read back with all its keys".into()));
+    }
+    Ok(backup)
+}
+
+/// Refuses to overwrite a file that may be a backup of another cluster.
+fn check_replaceable(path: &Path, backup: &Source) -> Result<(), Error> {
+    let what = match Source::open(path) {
+        Err(why) if path.exists() => format!("may be a backup of another cluster, and cannot be read: {why}"),
+        Ok(earlier) if earlier.identity.cluster != backup.identity.cluster => {
+            format!("is a backup of another cluster, {}", earlier.identity.cluster.escape_debug())
+        }
+        Ok(earlier) if earlier.is_foreign_to(backup) => {
+            "is a backup of another cluster of the same name. If nodes \
+            have started with empty folders, it may be the only copy of the data"
+                .to_owned()
+        }
+        _ => return Ok(()),
+    };
+    Err(Error::Setup(format!(
+        "{} {what}. It is unchanged; move it away, or name another file",
+        path.display()
+    )))
+}
+
+/// Renames a file durably, and returns its length.
+fn replace(new: &Path, target: &Path) -> std::io::Result<u64> {
+    fs::rename(new, target)?;
+    let folder = target.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    if cfg!(unix) {
+        File::open(folder)?.sync_all()?;
+    }
+    Ok(fs::metadata(target)?.len())
 }
 
 /// Asks the nodes in turn, until one begins to send.
@@ -143,11 +190,7 @@ async fn open_stream(
                 Err(status) => status,
             };
 
-            let why = match status.code() {
-                Code::Unimplemented => "it runs a release without backups; upgrade it".to_owned(),
-                _ => reason(&status),
-            };
-            failures += &format!("\n  {address}: {why}");
+            failures += &format!("\n  {address}: {}", reason(&status));
             are_all_permanent &=
                 [Code::Unimplemented, Code::PermissionDenied, Code::InvalidArgument].contains(&status.code());
         }
@@ -165,35 +208,22 @@ async fn open_stream(
     }
 }
 
-/// A temporary file next to the backup's path. It is removed unless it is renamed to that path.
-struct TempFile {
-    path: PathBuf,
-    file: File,
-}
+/// A folder next to the backup's path, which is removed when this is dropped.
+struct TempFolder(PathBuf);
 
-impl TempFile {
-    fn create(target: &Path) -> Result<TempFile, Error> {
+impl TempFolder {
+    fn beside(target: &Path) -> Result<TempFolder, Error> {
         let mut path = target.as_os_str().to_owned();
         path.push(format!(".{}.partial", std::process::id()));
-        let mut options = OpenOptions::new();
-        // A backup contains all values unencrypted.
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file =
-            options.write(true).create(true).truncate(true).open(&path).map_err(Error::file(target))?;
-        Ok(TempFile { path: path.into(), file })
-    }
-
-    fn replace(&self, target: &Path) -> std::io::Result<()> {
-        self.file.sync_all()?;
-        fs::rename(&self.path, target)?;
-        let folder = target.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
+        // In a container, a command that was killed may have had the same process id.
+        let _ = fs::remove_dir_all(&path);
+        fs::create_dir(&path).map_err(Error::file(target))?;
+        Ok(TempFolder(path.into()))
     }
 }
 
-impl Drop for TempFile {
+impl Drop for TempFolder {
     fn drop(&mut self) {
-        let _ = fs::remove_file(&self.path);
+        let _ = fs::remove_dir_all(&self.0);
     }
 }

@@ -2,14 +2,14 @@
 //! puts that the tail has acknowledged, or for a user's state machine, a snapshot.
 use std::sync::Arc;
 
-use synod_chain_replication::{Change, Config, Entry, Epoch, Index, Persistent, Record};
+use synod_chain_replication::{Change, Config, Configuration, Entry, Epoch, Index, Persistent, Record};
 use synod_kv::{Command, Store};
 use synod_lab_core::restore::{
     Restorable,
     puts::{self, Batch, CLIENT},
 };
 use synod_protocol::{Algorithm, Caller, Durable, NodeId, Replicated, Shared, StateMachine, Time};
-use synod_runtime_driver::{Recency, Salvage, SalvagedData, salvage_ranked};
+use synod_runtime_driver::{Recency, Salvage, SalvagedData, salvage};
 
 use crate::{
     chain::{Chain, ChainNode},
@@ -18,10 +18,11 @@ use crate::{
 };
 
 /// CRAQ has the same log.
-pub(crate) const CHAIN: Restorable = Restorable { read: puts::read_request_json::<Command>, salvage: reader };
+pub(crate) const CHAIN: Restorable =
+    Restorable { read: puts::read_request_json::<Command>, salvage: reader, server: NodeId(1) };
 
 fn reader() -> Box<dyn Salvage> {
-    salvage_ranked::<ChainNode>(Chain::config(2), read_chain, recency)
+    salvage::<ChainNode>(Chain::config(2), read_chain, recency)
 }
 
 /// The name of each restored server's disk. The master numbers a server's disks from 1 to detect a
@@ -37,12 +38,8 @@ pub fn read_chain(durable: Persistent<Store>) -> Result<SalvagedData, String> {
     refuse_master(&durable)?;
     read(durable, |settings, id, batches, records| {
         let config = node_config_from_json::<Chain>(settings);
-        if id == config.master {
-            for change in first_decisions(&config) {
-                records.write(&Record::<Store>::Decided(change));
-            }
-        }
-        seed_server(&config, id, batches, &mut |record| records.write(&record));
+        let epoch = Epoch(records.term);
+        seed_node(&config, id, epoch, batches, &mut |record| records.write(&record));
     })
 }
 
@@ -55,29 +52,27 @@ fn refuse_master<S: StateMachine>(durable: &Persistent<S>) -> Result<(), String>
 
 pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     Restorable {
+        server: NodeId(1),
         read: machine::restore::read::<synod_chain_replication::Chain<M>>,
         salvage: || {
-            salvage_ranked::<synod_chain_replication::Chain<M>>(Chain::config(2), read_machine::<M>, recency)
+            salvage::<synod_chain_replication::Chain<M>>(Chain::config(2), read_machine::<M>, recency)
         },
     }
 }
 
 fn read_machine<M: Workload>(mut durable: Persistent<M>) -> Result<SalvagedData, String> {
     refuse_master(&durable)?;
-    let position = apply_all(&mut durable)?;
+    let (position, epoch) = apply_all(&mut durable)?;
     let state = durable.replicated.state_machine().clone();
     machine::check_snapshot(&state)?;
 
-    Ok(machine::restore::salvaged(state, position, |state, settings, id, records| {
+    Ok(machine::restore::salvaged(state, position, epoch.0, |state, settings, id, records| {
         let config = node_config_from_json::<Chain>(settings);
-        if id == config.master {
-            for change in first_decisions(&config) {
-                records.write_named(&Record::<M>::Decided(change));
-            }
+        for record in first_records::<M>(&config, id, Epoch(records.term)) {
+            records.write_named(&record);
         }
         if config.servers.contains(&id) {
             let image = Arc::new(Replicated::new(state.clone()).image());
-            records.write_named(&Record::<M>::Named { disk: FIRST_DISK });
             records.write_named(&Record::Restored { index: Index(1), image, entries: Arc::default() });
         }
     }))
@@ -85,13 +80,13 @@ fn read_machine<M: Workload>(mut durable: Persistent<M>) -> Result<SalvagedData,
 
 /// Returns the store after all of this server's updates.
 pub fn read(mut durable: Persistent<Store>, seed: puts::WriteFirstRecords) -> Result<SalvagedData, String> {
-    let position = apply_all(&mut durable)?;
-    Ok(puts::salvaged(durable.replicated.state_machine(), position, seed))
+    let (position, epoch) = apply_all(&mut durable)?;
+    Ok(puts::salvaged(durable.replicated.state_machine(), position, epoch.0, seed))
 }
 
-/// Applies the unacknowledged updates too, because the tail may have answered them. Returns the epoch and the
-/// last index as text.
-fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, String> {
+/// Applies the unacknowledged updates too, because the tail may have answered them. Returns the position as
+/// text, and the epoch.
+fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<(String, Epoch), String> {
     // A state that is not empty at index 0 comes from an unfinished transfer in pieces.
     if durable.last() == Index::ZERO && durable.replicated != Replicated::default() {
         return Err(UNFINISHED.into());
@@ -99,14 +94,14 @@ fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, Str
     let epoch = durable.configuration.as_ref().map_or(Epoch(1), |configuration| configuration.epoch);
     let index = durable.last();
     durable.apply(&Record::Committed { index });
-    Ok(format!("epoch {epoch}, update {index}"))
+    Ok((format!("epoch {epoch}, update {index}"), epoch))
 }
 
 /// Ranks a server's disk by commit index, then by epoch, then by last index. The commit index comes first,
 /// because a tail stores its commit before it answers. An epoch counts only if the server is in its chain: a
 /// server that has just restarted knows the latest epoch, and lacks all writes since its crash.
 #[doc(hidden)]
-pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Option<Recency> {
+pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Recency {
     let (epoch, warning) = match &durable.configuration {
         None => (Epoch(1), None),
         Some(configuration) if configuration.is_member(server) => (configuration.epoch, None),
@@ -118,30 +113,46 @@ pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Opti
     let (committed, last) = (durable.acked.0, durable.last().0);
     let rank = [committed, epoch.0, last];
     let epoch_as_member = warning.is_none().then_some(epoch.0);
-    Some(Recency { committed, last, rank, epoch: epoch_as_member, warning, ..Recency::default() })
+    Recency { committed, last, rank, epoch: epoch_as_member, warning, ..Recency::default() }
 }
 
 /// Returns the decisions that a restored master starts with: the first chain, and the name of each server's
 /// disk. Without the names, the master would take a replaced disk for a first one, and keep that empty server
 /// in the chain.
-pub fn first_decisions(config: &Config) -> impl Iterator<Item = Change> {
+pub fn first_decisions(config: &Config, epoch: Epoch) -> impl Iterator<Item = Change> {
     let begin = Change::Begin { servers: config.servers.clone(), least: config.least };
     let names = config.servers.iter().map(|&server| Change::Name { server, disk: FIRST_DISK, of: None });
-    std::iter::once(begin).chain(names)
+    [begin, Change::SkipTo(epoch)].into_iter().chain(names)
 }
 
-/// Writes the first records of server `id`: its disk's name, and all puts as committed updates. Writes
-/// nothing for a node that is no server.
-pub fn seed_server(
+/// Returns the records of a node before its data: its configuration, a master's decisions, and the name of a
+/// server's disk.
+fn first_records<S: StateMachine>(config: &Config, id: NodeId, epoch: Epoch) -> Vec<Record<S>> {
+    let first = Configuration::first(&config.servers, config.least);
+    let mut records = vec![Record::Configured(Configuration { epoch, ..first })];
+    if id == config.master {
+        records.extend(first_decisions(config, epoch).map(Record::Decided));
+    }
+    if config.servers.contains(&id) {
+        records.push(Record::Named { disk: FIRST_DISK });
+    }
+    records
+}
+
+/// Writes the first records of a node. A server gets all puts as committed updates.
+pub fn seed_node(
     config: &Config,
     id: NodeId,
+    epoch: Epoch,
     batches: &mut dyn Iterator<Item = Batch>,
     write: &mut dyn FnMut(Record<Store>),
 ) {
+    for record in first_records(config, id, epoch) {
+        write(record);
+    }
     if !config.servers.contains(&id) {
         return;
     }
-    write(Record::Named { disk: FIRST_DISK });
 
     let entry = |(number, put)| Entry {
         caller: Caller { client: CLIENT, number, via: NodeId(1) },

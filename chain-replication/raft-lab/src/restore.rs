@@ -2,13 +2,14 @@
 //! of first decisions.
 //!
 //! The first decisions set up the initial chain, and register each server's disk.
-use synod_chain_replication::{Ask, Persistent};
-use synod_chain_replication_lab::restore::{OF_A_MASTER, first_decisions, read, recency, seed_server};
+use synod_chain_replication::{Ask, Epoch, Persistent};
+use synod_chain_replication_lab::restore::{OF_A_MASTER, first_decisions, read, recency, seed_node};
 use synod_kv::Command;
 use synod_lab_core::restore::{Restorable, puts};
-use synod_protocol::Algorithm;
+use synod_protocol::{Algorithm, NodeId};
+use synod_raft::Term;
 use synod_raft_lab::restore as raft;
-use synod_runtime_driver::{Salvage, SalvagedData, salvage_ranked};
+use synod_runtime_driver::{Salvage, SalvagedData, salvage};
 
 use crate::{
     chain_raft::{self, ChainRaft, ChainRaftNode, Disk},
@@ -16,12 +17,10 @@ use crate::{
 };
 
 pub(crate) const CHAIN_RAFT: Restorable =
-    Restorable { read: puts::read_request_json::<Command>, salvage: reader };
+    Restorable { read: puts::read_request_json::<Command>, salvage: reader, server: NodeId(2) };
 
 fn reader() -> Box<dyn Salvage> {
-    salvage_ranked::<ChainRaftNode>(ChainRaft::config(2), read_chain_raft, |disk, node| {
-        recency(&disk.chain, node)
-    })
+    salvage::<ChainRaftNode>(ChainRaft::config(2), read_chain_raft, |disk, node| recency(&disk.chain, node))
 }
 
 /// Reads the store of a server, and refuses a master.
@@ -31,14 +30,15 @@ pub fn read_chain_raft(disk: Disk) -> Result<SalvagedData, String> {
     }
     read(disk.chain, |settings, id, batches, records| {
         let config = node_config_from_json::<ChainRaft>(settings);
+        let epoch = Epoch(records.term);
         if config.is_master(id) {
             let entries: Vec<(u64, Ask)> =
-                (1..).zip(first_decisions(&config.chain).map(Ask::Decide)).collect();
-            raft::first_log(&mut std::iter::once(entries), &mut |record| {
+                (1..).zip(first_decisions(&config.chain, epoch).map(Ask::Decide)).collect();
+            return raft::first_log(Term(1), &mut std::iter::once(entries), &mut |record| {
                 records.write(&chain_raft::Record::Raft(record))
             });
         }
-        seed_server(&config.chain, id, batches, &mut |record| {
+        seed_node(&config.chain, id, epoch, batches, &mut |record| {
             records.write(&chain_raft::Record::Chain(record))
         });
     })

@@ -12,7 +12,7 @@ use synod_paxos::{
     multi::{self, Acceptor, Config, Record, Schedule, Slot, Snapshot, Timer, Value},
 };
 use synod_protocol::{Algorithm, Effect, Effects, Input, NodeId, Replicated, Shared, StateMachine, Time};
-use synod_runtime_driver::{FirstRecords, Recency, Salvage, SalvagedData, salvage_ranked};
+use synod_runtime_driver::{FirstRecords, Recency, Salvage, SalvagedData, salvage};
 
 use crate::{
     machine::{self, Workload},
@@ -25,32 +25,36 @@ use synod_lab_core::restore::{
 };
 
 pub(crate) const MULTI_PAXOS: Restorable =
-    Restorable { read: puts::read_request_json::<Request>, salvage: reader };
+    Restorable { read: puts::read_request_json::<Request>, salvage: reader, server: NodeId(1) };
 
 fn reader() -> Box<dyn Salvage> {
-    salvage_ranked::<MultiPaxosNode>(MultiPaxos::config(1), read, recency)
+    salvage::<MultiPaxosNode>(MultiPaxos::config(1), read, recency)
 }
 
 fn read(acceptor: Acceptor<Store>) -> Result<SalvagedData, String> {
+    let round = acceptor.promised.round;
     let (store, position) = replayed(acceptor);
-    Ok(puts::salvaged(&store, position, seed))
+    Ok(puts::salvaged(&store, position, round, seed))
 }
 
 pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     Restorable {
+        server: NodeId(1),
         read: machine::restore::read::<multi::MultiPaxos<M>>,
-        salvage: || salvage_ranked::<multi::MultiPaxos<M>>(MultiPaxos::config(1), read_machine::<M>, recency),
+        salvage: || salvage::<multi::MultiPaxos<M>>(MultiPaxos::config(1), read_machine::<M>, recency),
     }
 }
 
 fn read_machine<M: Workload>(acceptor: Acceptor<M>) -> Result<SalvagedData, String> {
+    let round = acceptor.promised.round;
     let (state, position) = replayed(acceptor);
     machine::check_snapshot(&state)?;
-    Ok(machine::restore::salvaged(state, position, |state, settings, _, records| {
+    Ok(machine::restore::salvaged(state, position, round, |state, settings, _, records| {
         let schedule = Schedule::new(&node_config_from_json::<MultiPaxos>(settings))
             .expect("the settings were validated");
         let snapshot = Snapshot { through: Slot(1), schedule, image: Replicated::new(state.clone()).image() };
         records.write_named(&Record::Snapshot { cut: snapshot.through, snapshot: Arc::new(snapshot) });
+        records.write_named(&Record::<M>::Promised(first_ballot(records)));
     }))
 }
 
@@ -73,7 +77,7 @@ fn replayed<S: StateMachine>(mut acceptor: Acceptor<S>) -> (S, String) {
 
 /// A deposed leader may have many votes that were never chosen, so the ballot of the last vote counts before
 /// the length.
-fn recency<S: StateMachine>(acceptor: &Acceptor<S>, _: NodeId) -> Option<Recency> {
+fn recency<S: StateMachine>(acceptor: &Acceptor<S>, _: NodeId) -> Recency {
     let last = last_usable(acceptor);
     let ballot = acceptor
         .cast_votes()
@@ -83,7 +87,7 @@ fn recency<S: StateMachine>(acceptor: &Acceptor<S>, _: NodeId) -> Option<Recency
 
     let hasher = BuildHasherDefault::<DefaultHasher>::default();
     let entries = acceptor.votes.iter().map(|(slot, vote)| (slot.0, hasher.hash_one(&vote.value))).collect();
-    Some(Recency { committed: acceptor.chosen.0, last: last.0, rank, entries, ..Recency::default() })
+    Recency { committed: acceptor.chosen.0, last: last.0, rank, entries, ..Recency::default() }
 }
 
 /// Returns the last slot that the backup includes.
@@ -101,10 +105,16 @@ fn last_usable<S: StateMachine>(acceptor: &Acceptor<S>) -> Slot {
     last
 }
 
+fn first_ballot(records: &FirstRecords<'_>) -> Ballot {
+    Ballot { round: records.term, proposer: NodeId(1) }
+}
+
 /// Writes the first records of a restored node from batches of numbered puts. All acceptors get the same
 /// votes, and know that these are chosen.
 fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: &mut FirstRecords<'_>) {
-    let ballot = Ballot { round: 1, proposer: NodeId(1) };
+    let ballot = first_ballot(records);
+    records.write(&Record::<Store>::Promised(ballot));
+
     let value = |(number, put)| Value::Command {
         client: CLIENT,
         number,

@@ -7,7 +7,7 @@ use synod_raft::{
     Body, Entry, Index, Payload, Persistent, RaftMessage, Record, Request, Server, Settings, Snapshot, Term,
     Timer,
 };
-use synod_runtime_driver::{FirstRecords, Recency, Salvage, SalvagedData, salvage_ranked};
+use synod_runtime_driver::{FirstRecords, Recency, Salvage, SalvagedData, salvage};
 
 use crate::{
     machine::{self, Workload},
@@ -20,43 +20,44 @@ use synod_lab_core::restore::{
 };
 
 pub(crate) const RAFT: Restorable =
-    Restorable { read: puts::read_request_json::<Request<Command>>, salvage: reader };
+    Restorable { read: puts::read_request_json::<Request<Command>>, salvage: reader, server: NodeId(1) };
 
 fn reader() -> Box<dyn Salvage> {
-    salvage_ranked::<FullNode>(FullRaft::config(1), read, recency)
+    salvage::<FullNode>(FullRaft::config(1), read, recency)
 }
 
 fn read(durable: Persistent<Command>) -> Result<SalvagedData, String> {
-    replayed(durable).map(|(store, position)| puts::salvaged(&store, position, seed))
+    let term = durable.current_term.0;
+    replayed(durable).map(|(store, position)| puts::salvaged(&store, position, term, seed))
 }
 
 pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     Restorable {
+        server: NodeId(1),
         read: machine::restore::read::<Server<M>>,
-        salvage: || salvage_ranked::<Server<M>>(FullRaft::config(1), read_machine::<M>, recency),
+        salvage: || salvage::<Server<M>>(FullRaft::config(1), read_machine::<M>, recency),
     }
 }
 
 fn read_machine<M: Workload>(durable: Persistent<M::Command>) -> Result<SalvagedData, String> {
+    let term = durable.current_term.0;
     let (state, position) = replayed::<M>(durable)?;
     Snapshot::first(&state, &FullRaft::config(1))
         .map_err(|why| format!("its state cannot be encoded: {why}"))?;
 
-    Ok(machine::restore::salvaged(state, position, |state, settings, _, records| {
+    Ok(machine::restore::salvaged(state, position, term, |state, settings, _, records| {
         let snapshot = Snapshot::first(state, &node_config_from_json::<FullRaft>(settings))
             .expect("it was encoded before");
-        records.write_named(&Record::<M::Command>::Vote {
-            current_term: snapshot.head.last.last_log_term,
-            voted_for: None,
-        });
+        records
+            .write_named(&Record::<M::Command>::Vote { current_term: Term(records.term), voted_for: None });
         records.write_named(&Record::<M::Command>::Snapshot { base: snapshot.index(), snapshot });
     }))
 }
 
 /// Logs are compared as in an election (§5.4.1).
-fn recency<C: Data>(durable: &Persistent<C>, _: NodeId) -> Option<Recency> {
+fn recency<C: Data>(durable: &Persistent<C>, _: NodeId) -> Recency {
     let last = durable.log.last();
-    Some(Recency { rank: [last.last_log_term.0, last.last_log_index.0, 0], ..Recency::default() })
+    Recency { rank: [last.last_log_term.0, last.last_log_index.0, 0], ..Recency::default() }
 }
 
 /// Rebuilds the state machine from a server's disk, and says how far its log went.
@@ -92,20 +93,20 @@ fn replayed<S: StateMachine>(durable: Persistent<S::Command>) -> Result<(S, Stri
 
 /// Writes the first records of a restored server, from batches of puts that are numbered by their log index.
 fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: &mut FirstRecords<'_>) {
-    first_log(batches, &mut |record| records.write(&record));
+    first_log(Term(records.term), batches, &mut |record| records.write(&record));
 }
 
 /// All servers get the same entries of term 1. The first leader has a later term, and commits them with its
 /// first entry.
 pub fn first_log<C: Data>(
+    current_term: Term,
     batches: &mut dyn Iterator<Item = Vec<(u64, C)>>,
     write: &mut dyn FnMut(Record<C>),
 ) {
-    let term = Term(1);
-    write(Record::Vote { current_term: term, voted_for: None });
+    write(Record::Vote { current_term, voted_for: None });
 
     let entry = |(number, command): (u64, C)| Entry {
-        term,
+        term: Term(1),
         payload: Payload::Command { client: CLIENT, number, command: Shared::new(command) },
     };
     for batch in batches {

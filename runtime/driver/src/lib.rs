@@ -30,7 +30,7 @@ pub use setup::Setup;
 mod recency;
 pub use recency::Recency;
 mod salvage;
-pub use salvage::{FirstRecords, Salvage, SalvagedData, Seed, salvage, salvage_ranked};
+pub use salvage::{FirstRecords, Salvage, SalvagedData, Seed, salvage};
 
 // These modules record each node's steps from a boot to its end, and merge those recordings into one trace.
 mod recorder;

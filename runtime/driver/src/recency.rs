@@ -1,9 +1,11 @@
 //! Decides which of several nodes' logs has the latest writes, for `synod admin restore`.
 use std::collections::BTreeMap;
 
-/// How new a log is, compared with those of other nodes of its cluster.
+use serde::{Deserialize, Serialize};
+
+/// How new a log is, compared with those of other nodes of its cluster. A backup stores this.
 #[doc(hidden)]
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Recency {
     /// The node knew that the entries up to here are committed.
     pub committed: u64,
@@ -14,8 +16,10 @@ pub struct Recency {
     /// Of two logs with the same epoch, one is a prefix of the other.
     pub epoch: Option<u64>,
     /// The digests of the entries that the log still has, by position.
+    #[serde(skip)]
     pub entries: BTreeMap<u64, u64>,
     /// Why the log may be older than its position suggests.
+    #[serde(skip)]
     pub warning: Option<&'static str>,
 }
 

@@ -13,11 +13,8 @@ pub trait Salvage: Replay {
     /// The log holds no data of clients.
     fn finish(self: Box<Self>) -> Result<SalvagedData, String>;
 
-    /// Says how new the log of this node is, or returns `None` if the algorithm cannot compare its logs.
-    #[doc(hidden)]
-    fn recency(&self, _node: NodeId) -> Option<Recency> {
-        None
-    }
+    /// Says how new the log of this node is.
+    fn recency(&self, node: NodeId) -> Recency;
 }
 
 /// The data of a cluster, without its members, votes and sessions.
@@ -26,6 +23,8 @@ pub struct SalvagedData {
     pub keys: u64,
     /// Says how far the log went, so that an operator can compare two folders: `term 3, entry 120`.
     pub position: String,
+    /// The highest term, round of a ballot, or epoch in the log.
+    pub term: u64,
     /// Equal data has equal digests, and gives equal first records.
     pub digest: u64,
     /// The function that holds the data. A restore calls it once for each new node.
@@ -37,14 +36,16 @@ pub type Seed = Box<dyn Fn(&Json, NodeId, &mut FirstRecords<'_>)>;
 
 /// The log of a new node.
 pub struct FirstRecords<'a> {
+    /// The log must begin in this term, round or epoch.
+    pub term: u64,
     records: u64,
     commit: &'a mut dyn FnMut(&[u8], u64),
 }
 
 impl<'a> FirstRecords<'a> {
     /// `commit` gets the frame of each record, and the number of all records so far.
-    pub fn new(commit: &'a mut dyn FnMut(&[u8], u64)) -> Self {
-        FirstRecords { records: 0, commit }
+    pub fn new(term: u64, commit: &'a mut dyn FnMut(&[u8], u64)) -> Self {
+        FirstRecords { term, records: 0, commit }
     }
 
     /// Writes a record of a built-in algorithm, without the names of its fields.
@@ -70,17 +71,7 @@ impl<'a> FirstRecords<'a> {
 }
 
 /// Reads a log as a node with this config would, and passes its durable state to `finish`.
-pub fn salvage<N: Node>(config: N::Config, finish: Finish<N>) -> Box<dyn Salvage> {
-    salvage_ranked::<N>(config, finish, |_, _| None)
-}
-
-/// Works like [`salvage`], for an algorithm that can compare the logs of its nodes.
-#[doc(hidden)]
-pub fn salvage_ranked<N: Node>(
-    config: N::Config,
-    finish: Finish<N>,
-    recency: RecencyOf<N>,
-) -> Box<dyn Salvage> {
+pub fn salvage<N: Node>(config: N::Config, finish: Finish<N>, recency: RecencyOf<N>) -> Box<dyn Salvage> {
     // No node boots, so the test for leadership, the tracer and the deployment are placeholders.
     let setup = Setup::<N> { config, leads: |_| false, tracer: None };
     let deployment = Default::default();
@@ -88,7 +79,7 @@ pub fn salvage_ranked<N: Node>(
 }
 
 type Finish<N> = fn(<N as Node>::Durable) -> Result<SalvagedData, String>;
-type RecencyOf<N> = fn(&<N as Node>::Durable, NodeId) -> Option<Recency>;
+type RecencyOf<N> = fn(&<N as Node>::Durable, NodeId) -> Recency;
 
 struct Salvaging<N: Node> {
     /// The durable state so far. `Named` is the encoding that identifies fields by name.
@@ -116,7 +107,7 @@ impl<N: Node> Salvage for Salvaging<N> {
         (self.finish)(self.log.durable)
     }
 
-    fn recency(&self, node: NodeId) -> Option<Recency> {
+    fn recency(&self, node: NodeId) -> Recency {
         (self.recency)(&self.log.durable, node)
     }
 }

@@ -6,31 +6,46 @@ use std::{
     io::{self, BufRead, BufReader, Cursor, Read},
     ops::Range,
     path::Path,
-    time::{SystemTime, UNIX_EPOCH},
 };
 
 use ring::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 use serde::{Deserialize, Serialize};
+use synod_runtime_driver::Recency;
 use synod_runtime_log::segment::HEADER_BYTES;
 
 use crate::node::lineage::Lineage;
 
 const MAGIC: &str = "synod-backup ";
-const FORMAT: &str = "1";
 const PIECE_BYTES: u64 = 1 << 20;
 const MAX_MANIFEST_BYTES: u64 = 16 << 20;
 
-#[derive(Serialize, Deserialize)]
-struct Manifest {
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Manifest {
     /// The seconds since 1970 on the node's clock.
-    taken: u64,
+    pub(super) taken: u64,
     files: Vec<ManifestEntry>,
     /// Tells the cluster from another of its name. An earlier release writes none.
     #[serde(default)]
-    lineage: Lineage,
+    pub(super) lineage: Lineage,
+    /// Format 2 has only the node's data, and so says here how far the node's log went.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) original: Option<Original>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Original {
+    pub(super) position: String,
+    pub(super) recency: Recency,
+}
+
+impl Manifest {
+    pub(crate) fn new(lineage: Lineage) -> Manifest {
+        let taken = std::time::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
+        Manifest { taken, lineage, ..Manifest::default() }
+    }
+}
+
+#[derive(Clone, Serialize, Deserialize)]
 struct ManifestEntry {
     name: String,
     bytes: u64,
@@ -61,7 +76,7 @@ pub(crate) struct Pieces {
 impl Pieces {
     /// Opens the log of a running node as a crash at this moment would leave it. An open file outlives its
     /// name, so the node may go on and replace any of the files.
-    pub(crate) fn of(data: &Path, lineage: Lineage) -> io::Result<Pieces> {
+    pub(crate) fn of(data: &Path, manifest: Manifest) -> io::Result<Pieces> {
         for _ in 0..1_000 {
             let names = log_files(data)?;
             let opened: io::Result<Vec<_>> = names.iter().map(|name| open(data, name)).collect();
@@ -71,9 +86,9 @@ impl Pieces {
                 continue;
             }
             let (files, mut parts): (Vec<_>, Vec<_>) = opened?.into_iter().unzip();
-            let taken = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+            let format = if manifest.original.is_some() { 2 } else { 1 };
             let head =
-                format!("{MAGIC}{FORMAT}\n{}\n", serde_json::to_string(&Manifest { taken, files, lineage })?);
+                format!("{MAGIC}{format}\n{}\n", serde_json::to_string(&Manifest { files, ..manifest })?);
             parts.reverse();
             parts.push(Box::new(Cursor::new(head)));
             return Ok(Pieces { parts, checksum: Some(Context::new(&SHA256)) });
@@ -114,8 +129,7 @@ pub(super) fn is_backup(path: &Path) -> bool {
 
 /// The contents of a backup whose checksum is right.
 pub(super) struct VerifiedBackup {
-    pub(super) taken: u64,
-    pub(super) lineage: Lineage,
+    pub(super) manifest: Manifest,
     /// The byte range of each file in the backup.
     pub(super) files: BTreeMap<String, Range<u64>>,
 }
@@ -135,10 +149,10 @@ pub(super) fn check(path: &Path) -> io::Result<VerifiedBackup> {
     (&mut reader).take(32).read_until(b'\n', &mut format_line)?;
     let format = format_line.strip_prefix(MAGIC.as_bytes()).and_then(|rest| rest.strip_suffix(b"\n"));
     let format = String::from_utf8_lossy(format.ok_or_else(damaged)?);
-    if format != FORMAT {
+    if format != "1" && format != "2" {
         let format = format.escape_debug();
         let why =
-            format!("the backup has format {format}, and this program reads {FORMAT}: use a later release");
+            format!("the backup has format {format}, and this program reads 1 and 2: use a later release");
         return Err(invalid(&why));
     }
     (&mut reader).take(MAX_MANIFEST_BYTES).read_until(b'\n', &mut manifest)?;
@@ -158,12 +172,12 @@ pub(super) fn check(path: &Path) -> io::Result<VerifiedBackup> {
     }
 
     let mut end = (format_line.len() + manifest.len()) as u64;
-    let Manifest { taken, files, lineage } = serde_json::from_slice(&manifest).map_err(|_| damaged())?;
+    let manifest: Manifest = serde_json::from_slice(&manifest).map_err(|_| damaged())?;
     let byte_range = |ManifestEntry { name, bytes }| {
         let start = end;
         end = start.saturating_add(bytes);
         (name, start..end)
     };
-    let files = files.into_iter().map(byte_range).collect();
-    if end == content_bytes { Ok(VerifiedBackup { taken, files, lineage }) } else { Err(damaged()) }
+    let files = manifest.files.iter().cloned().map(byte_range).collect();
+    if end == content_bytes { Ok(VerifiedBackup { manifest, files }) } else { Err(damaged()) }
 }

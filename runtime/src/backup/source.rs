@@ -11,9 +11,11 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
+use synod_protocol::NodeId;
+use synod_runtime_driver::{Recency, Salvage, SalvagedData};
 use synod_runtime_log::{File, Folder, Identity, Log, LogError, Owner, Replay};
 
-use super::archive;
+use super::archive::{self, Manifest};
 use crate::{Error, error::printable, node::lineage::Lineage};
 
 /// A backup whose checksum is right, or the data folder of a node that is down.
@@ -22,7 +24,7 @@ pub struct Source {
     pub identity: Identity,
     /// When the backup was taken. `None`: the source is a data folder.
     pub taken: Option<SystemTime>,
-    lineage: Lineage,
+    pub(super) manifest: Manifest,
     files: Arc<ReadOnlyFolder>,
     /// The node cannot start while this file is open.
     _lock: Option<fs::File>,
@@ -43,7 +45,7 @@ impl Source {
         let slices;
         let mut taken = None;
         let mut lock = None;
-        let mut lineage;
+        let mut manifest;
         if fs::metadata(path).map_err(failed)?.is_dir() {
             lock = fs::File::open(path.join("lock")).ok();
             if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(fs::File::try_lock_shared) {
@@ -53,23 +55,23 @@ impl Source {
             }
             slices = whole_files(path).map_err(failed)?;
             // A damaged lineage must not keep the last copy of the data from being read.
-            lineage = Lineage::read(path).unwrap_or_default();
+            manifest = Manifest::new(Lineage::read(path).unwrap_or_default());
         } else {
             // A backup is one file. Verifying it also yields the byte range of each log file inside.
             let checked = archive::check(path).map_err(failed)?;
-            taken = Some(UNIX_EPOCH + Duration::from_secs(checked.taken.min(u32::MAX.into())));
+            taken = Some(UNIX_EPOCH + Duration::from_secs(checked.manifest.taken.min(u32::MAX.into())));
             slices =
                 checked.files.into_iter().map(|(name, extent)| (name, slice(path.into(), extent))).collect();
-            lineage = checked.lineage;
+            manifest = checked.manifest;
         }
 
         let missing = || refused("it has no file `identity`; name the data folder of one node, such as n3");
         let identity = slices.get("identity").ok_or_else(missing)?.read(0..1 << 20).map_err(failed)?;
         let identity: Identity = serde_json::from_slice(&identity)
             .map_err(|error| refused(&format!("its file `identity` is damaged: {error}")))?;
-        lineage.add(identity.node, identity.disk, identity.folder);
+        manifest.lineage.add(identity.node, identity.disk, identity.folder);
         Ok(Source {
-            lineage,
+            manifest,
             identity,
             taken,
             files: Arc::new(ReadOnlyFolder { path: path.into(), slices }),
@@ -83,7 +85,7 @@ impl Source {
         // An empty folder has its identity and one segment, so a large log is never read.
         let Some(slices) = whole_files(data).ok().filter(|files| files.len() <= 2) else { return false };
         let files = Arc::new(ReadOnlyFolder { path: data.into(), slices });
-        let source = Source { identity, taken: None, lineage: Lineage::default(), files, _lock: None };
+        let source = Source { identity, taken: None, manifest: Manifest::default(), files, _lock: None };
         source.is_blank()
     }
 
@@ -98,7 +100,23 @@ impl Source {
     pub fn is_foreign_to(&self, other: &Source) -> bool {
         self.identity.cluster != other.identity.cluster
             || self.identity.algorithm != other.identity.algorithm
-            || self.lineage.is_foreign_to(&other.lineage)
+            || self.manifest.lineage.is_foreign_to(&other.manifest.lineage)
+    }
+
+    /// Returns the clients' data, which the algorithm's `reader` finds in the log, and how new it is.
+    ///
+    /// # Errors
+    /// The log cannot be read, or holds no such data.
+    pub fn salvage(&self, mut reader: Box<dyn Salvage>) -> Result<(SalvagedData, Recency), Error> {
+        self.replay(&mut *reader)?;
+        let recency = reader.recency(NodeId(self.identity.node));
+        let data =
+            reader.finish().map_err(|why| Error::Setup(format!("{}: {why}", self.files.path.display())))?;
+
+        Ok(match self.manifest.original.clone() {
+            Some(original) => (SalvagedData { position: original.position, ..data }, original.recency),
+            None => (data, recency),
+        })
     }
 
     /// Reads the log as its node would at a boot.

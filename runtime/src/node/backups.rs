@@ -17,7 +17,10 @@ use tonic::{Request, Response, Status};
 
 use super::{ask_event_loop, calls::QueuedCall, event_loop::Control, members::setting, services::Services};
 use crate::{
-    backup::{IDLE_TIMEOUT, archive::Pieces},
+    backup::{
+        IDLE_TIMEOUT,
+        archive::{Manifest, Pieces},
+    },
     error::other_cluster,
     proto::{
         Piece, TakeRequest,
@@ -117,7 +120,7 @@ impl Backup for Service {
         let id = info.id;
         let data = info.config.member(info.id).expect("a node is in its own config").data.clone();
         let lineage = info.greeting.peer_table.lineage();
-        let pieces = from_disk(move || Pieces::of(&data, lineage)).await?;
+        let pieces = from_disk(move || Pieces::of(&data, Manifest::new(lineage))).await?;
 
         let (sender, stream) = mpsc::channel(2);
         tokio::spawn(async move {

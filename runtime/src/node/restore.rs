@@ -1,6 +1,6 @@
 //! Writes the data folders of a new cluster from the data of an old one.
 //!
-//! Three rules keep the new cluster apart from everything else:
+//! Four rules keep the new cluster apart from everything else:
 //!
 //! 1. It has another name, so its nodes and clients and those of the old cluster refuse each other.
 //! 2. Each folder keeps a digest of the data, and peers compare it. Two different logs would agree in all
@@ -8,12 +8,13 @@
 //! 3. A folder is marked as unfinished until its last record is durable, and its node does not start before
 //!    that. All folders are marked before any is filled, because nodes without a folder could begin an empty
 //!    cluster.
+//! 4. Its terms begin far above those of the source, because programs use them as fencing tokens.
 use std::{fs, path::Path, sync::Arc};
 
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
 use synod_runtime_driver::{FirstRecords, SalvagedData};
-use synod_runtime_log::{Identity, Log, Opened, OsFolder, Owner};
+use synod_runtime_log::{Identity, Log, LogError, Opened, OsFolder, Owner};
 
 use super::{
     SEGMENT_BYTES,
@@ -21,6 +22,10 @@ use super::{
     meta::{Meta, Restored},
 };
 use crate::{Config, Error, Member, backup::DiscardRecords};
+
+/// A restored cluster begins at the next multiple of this term. The old cluster may have gone on after its
+/// backup, but would need three years of ten elections a second to get there.
+const TERMS_PER_CLUSTER: u64 = 1_000_000_000;
 
 /// Makes the data folders of these nodes of a new cluster, whose settings are `node_config`. `salvage` reads
 /// the data of the `old` one, and is called only if the folders can be made.
@@ -82,16 +87,9 @@ pub fn restore(
         marked.push((id, data, log, meta, restored));
     }
 
-    for (id, data, mut log, mut meta, restored) in marked {
-        let mut written = Ok(());
-        let commit = &mut |frames: &[u8], records| {
-            if written.is_ok() {
-                written = log.commit(frames, records);
-            }
-        };
-        // The algorithm turns the old data into this node's first records, and passes them to `commit`.
-        (salvaged.seed)(node_config, *id, &mut FirstRecords::new(commit));
-        written.and_then(|()| log.close()).map_err(|error| {
+    let term = (salvaged.term / TERMS_PER_CLUSTER + 1).saturating_mul(TERMS_PER_CLUSTER);
+    for (id, data, log, mut meta, restored) in marked {
+        seed(log, &salvaged, node_config, *id, term).map_err(|error| {
             let why = std::error::Error::source(&error).map_or(error.to_string(), ToString::to_string);
             Error::Machine(format!(
                 "{}: {why}; empty the folders from {id} on, and restore those nodes again",
@@ -103,6 +101,24 @@ pub fn restore(
         meta.write()?;
     }
     Ok(())
+}
+
+/// Fills an empty log with the records into which the algorithm turns the data for this node.
+pub(crate) fn seed(
+    mut log: Log,
+    data: &SalvagedData,
+    settings: &Json,
+    id: NodeId,
+    term: u64,
+) -> Result<(), LogError> {
+    let mut written = Ok(());
+    let commit = &mut |frames: &[u8], records| {
+        if written.is_ok() {
+            written = log.commit(frames, records);
+        }
+    };
+    (data.seed)(settings, id, &mut FirstRecords::new(term, commit));
+    written.and_then(|()| log.close())
 }
 
 fn check_empty(data: &Path) -> Result<(), Error> {

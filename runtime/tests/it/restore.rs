@@ -43,6 +43,7 @@ fn an_interrupted_restore_leaves_all_folders_marked_as_unfinished() {
         Ok(SalvagedData {
             keys: 0,
             position: String::new(),
+            term: 1,
             digest: 1,
             seed: Box::new(panic_instead_of_writing),
         })

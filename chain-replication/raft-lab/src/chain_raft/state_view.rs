@@ -15,7 +15,7 @@ pub(super) fn of(node: &ChainRaftNode) -> Vec<Row> {
 fn written(ask: &Ask) -> String {
     let Ask::Decide(change) = ask else { return "read".to_owned() };
     match change {
-        Change::Begin { .. } => "begin".to_owned(),
+        Change::Begin { .. } | Change::SkipTo(_) => "begin".to_owned(),
         Change::Exclude { dead, .. } => {
             dead.iter().fold("drop".to_owned(), |text, node| format!("{text} {node}"))
         }

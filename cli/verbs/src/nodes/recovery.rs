@@ -9,6 +9,7 @@ use anyhow::anyhow;
 use bytesize::ByteSize;
 use clap::Subcommand;
 use synod_lab_core::{
+    Entry,
     commands::{program, shell_quote},
     restore::Restorable,
 };
@@ -66,10 +67,7 @@ pub(super) fn execute(task: &Task, config: &ConfigArg, timeout: Duration) -> Res
     match task {
         Task::Backup { file } => take(&config.read()?, file, timeout)?,
         Task::Restore { source: paths, check: true, .. } => match &paths[..] {
-            [path] => {
-                let source = Source::open(path)?;
-                salvage(&source, path, restorable(&source.identity.algorithm)?)?;
-            }
+            [path] => _ = salvage(&Source::open(path)?, path)?,
             _ => _ = newest(paths)?,
         },
         Task::Restore { source: paths, id, .. } => restore(paths, config, id)?,
@@ -77,12 +75,12 @@ pub(super) fn execute(task: &Task, config: &ConfigArg, timeout: Duration) -> Res
     Ok(Exit::Holds)
 }
 
-pub(super) fn find(algorithm: &str) -> Option<&'static Restorable> {
+pub(super) fn find(algorithm: &str) -> Option<(&'static Entry, Restorable)> {
     let entries = algorithms::all().iter().chain(algorithms::built_in());
-    entries.filter(|entry| entry.name() == algorithm).find_map(|entry| entry.restorable.as_ref())
+    entries.filter(|entry| entry.name() == algorithm).find_map(|entry| Some((entry, entry.restorable?)))
 }
 
-fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
+fn restorable(algorithm: &str) -> Result<(&'static Entry, Restorable), Failure> {
     find(algorithm).ok_or_else(|| {
         let names: Vec<_> = crate::algorithms::built_in().iter().filter_map(|it| it.restorable.and(Some(it.name()))).collect();
         let names = if names.is_empty() { "no algorithm".to_owned() } else { names.join(", ") };
@@ -98,14 +96,16 @@ fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
 fn take(config: &Config, file: &Path, timeout: Duration) -> Result<(), Failure> {
     let algorithm = config.algorithm.clone().map_or_else(|| ask_for_algorithm(config, timeout), Ok)?;
     let config = &synod_runtime::Discovery::by_client(config)?.config;
-    let read = (restorable(&algorithm)?.read)();
+    let (entry, Restorable { read, salvage, server }) = restorable(&algorithm)?;
+    let read = read();
     if read.is_empty() {
         return Err(Failure::usage(anyhow!(
             "a backup begins with a read-only command, and `Workload::draw` of {algorithm} returns none. Let it draw one, or stop a \
              node and restore from its data folder"
         )));
     }
-    let (id, bytes) = backup::take(config, &read, file, timeout)?;
+    let plan = backup::Plan { read, salvage, server: (server, (entry.real.node)(2)) };
+    let (id, bytes) = backup::take(config, &plan, file, timeout)?;
     println!("{} has a backup of {}: {} from {id}", file.display(), config.name, ByteSize(bytes));
     Ok(())
 }
@@ -135,15 +135,16 @@ pub(super) fn ask_for_algorithm(config: &Config, timeout: Duration) -> Result<St
 }
 
 /// Reads the source, and prints what it holds.
-fn salvage(
-    source: &Source,
-    path: &Path,
-    algorithm: &Restorable,
-) -> Result<(SalvagedData, Option<Recency>), Error> {
-    let mut log = (algorithm.salvage)();
-    source.replay(&mut *log)?;
-    let recency = log.recency(NodeId(source.identity.node));
-    let salvaged = log.finish().map_err(|why| Error::Setup(format!("{}: {why}", path.display())))?;
+fn salvage(source: &Source, path: &Path) -> Result<(SalvagedData, Recency), Error> {
+    let (entry, algorithm) =
+        restorable(&source.identity.algorithm).map_err(|failure| Error::Setup(failure.error.to_string()))?;
+    if source.is_blank() {
+        return Err(Error::Setup(format!(
+            "{}: its node has never written to it, so it has none of the cluster's data",
+            path.display()
+        )));
+    }
+    let (salvaged, recency) = source.salvage((algorithm.salvage)())?;
 
     let node = source.identity.node;
     let cluster = source.identity.cluster.escape_debug();
@@ -151,17 +152,11 @@ fn salvage(
         format!("a backup of {} from", humantime::format_rfc3339_seconds(taken))
     });
     println!("{} is {kind} n{node} of the {} cluster {cluster}", path.display(), source.identity.algorithm);
-    let has_keys = !algorithms::find(&source.identity.algorithm).is_some_and(|entry| entry.has_own_machine);
-    let keys = if has_keys { format!("keys: {}; ", grouped(salvaged.keys)) } else { String::new() };
+    let keys =
+        if entry.has_own_machine { String::new() } else { format!("keys: {}; ", grouped(salvaged.keys)) };
     println!("{keys}up to {}; digest {:016x}", salvaged.position, salvaged.digest);
 
-    if source.taken.is_none() && source.is_blank() {
-        eprintln!(
-            "warning: {}: its node has never written to it, so it has none of the cluster's data",
-            path.display()
-        );
-    }
-    if let Some(warning) = recency.as_ref().and_then(|recency| recency.warning) {
+    if let Some(warning) = recency.warning {
         eprintln!("warning: {}: {warning}", path.display());
     }
     Ok((salvaged, recency))
@@ -177,11 +172,10 @@ fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
     let mut sources: Vec<(&Path, Source)> = Vec::new();
     for path in paths {
         let source = Source::open(path)?;
-        if source.is_blank() {
-            eprintln!("warning: left out: {}: its node has never written to it", path.display());
-            continue;
-        }
-        if let Some((other, _)) = sources.iter().find(|(_, other)| other.is_foreign_to(&source)) {
+        // The folder of a node that was refused is foreign, and `salvage` leaves it out.
+        let is_foreign =
+            |other: &Source| other.is_foreign_to(&source) && !other.is_blank() && !source.is_blank();
+        if let Some((other, _)) = sources.iter().find(|(_, other)| is_foreign(other)) {
             return Err(Failure::usage(anyhow!(
                 "{} and {} belong to different clusters; look at each with --check, and name those of one cluster",
                 other.display(),
@@ -194,11 +188,8 @@ fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
     // Only one store is in memory at a time.
     let mut candidates = Vec::new();
     for (path, source) in &sources {
-        match salvage(source, path, restorable(&source.identity.algorithm)?) {
-            Ok((data, Some(recency))) => candidates.push((*path, recency, data.digest)),
-            Ok((_, None)) => {
-                return Err(Failure::usage(anyhow!("this algorithm cannot compare its folders; name one")));
-            }
+        match salvage(source, path) {
+            Ok((data, recency)) => candidates.push((*path, recency, data.digest)),
             Err(Error::Setup(why)) => eprintln!("warning: left out: {why}"),
             Err(error) => return Err(error.into()),
         }
@@ -220,7 +211,7 @@ fn restore(paths: &[PathBuf], config_arg: &ConfigArg, ids: &[u32]) -> Result<(),
     let path = newest(paths)?;
     let source = Source::open(path)?;
     let name = &source.identity.algorithm;
-    let algorithm = restorable(name)?;
+    restorable(name)?;
     let absent = || Failure::usage(anyhow!("this program runs no nodes of {name}"));
     let place = config_arg.path().display().to_string();
     let node_config = settings(algorithms::find(name).ok_or_else(absent)?, &config, &place)?;
@@ -232,7 +223,7 @@ fn restore(paths: &[PathBuf], config_arg: &ConfigArg, ids: &[u32]) -> Result<(),
     ids.sort();
     ids.dedup();
     backup::restore(&source.identity, (&config, &node_config), &ids, || {
-        Ok(salvage(&source, path, algorithm)?.0)
+        salvage(&source, path).map(|(data, _)| data)
     })?;
 
     for member in ids.iter().filter_map(|id| config.member(*id)) {

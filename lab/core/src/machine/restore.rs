@@ -26,6 +26,7 @@ pub fn read<N: Replica<Machine: Workload>>() -> String {
 pub fn salvaged<M: StateMachine>(
     machine: M,
     position: String,
+    term: u64,
     write_first_records: fn(&M, &Json, NodeId, &mut FirstRecords<'_>),
 ) -> SalvagedData {
     let mut digest = Digest::new(0);
@@ -34,5 +35,5 @@ pub fn salvaged<M: StateMachine>(
         write_first_records(&machine, settings, id, records)
     });
     // Only the key–value store has keys to count.
-    SalvagedData { keys: 0, position, digest: digest.finish(), seed: write_new_log }
+    SalvagedData { keys: 0, position, term, digest: digest.finish(), seed: write_new_log }
 }

@@ -27,7 +27,12 @@ pub type WriteFirstRecords = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, 
 /// Prepares the restore of a recovered store: the result has its size and digest, and a closure that passes
 /// its puts to `write_records`. `log_position` tells an operator how far the old log went, as in
 /// `term 3, entry 120`.
-pub fn salvaged(store: &Store, log_position: String, write_records: WriteFirstRecords) -> SalvagedData {
+pub fn salvaged(
+    store: &Store,
+    log_position: String,
+    term: u64,
+    write_records: WriteFirstRecords,
+) -> SalvagedData {
     // A store that was written by a version without key names may exceed the size limit. Named puts would
     // then be refused, so such a store is restored with plain puts.
     let snapshot = store.snapshot();
@@ -37,6 +42,7 @@ pub fn salvaged(store: &Store, log_position: String, write_records: WriteFirstRe
     SalvagedData {
         keys: store.len() as u64,
         position: log_position,
+        term,
         digest: digest.finish(),
         seed: Box::new(move |settings, id, records| {
             write_records(settings, id, &mut batches(puts(&snapshot, keeps_names)), records);

@@ -199,7 +199,7 @@ fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
         changed(good.len() - 40, 1),
         good[..good.len() - 1].to_vec(),
         good[..14].to_vec(),
-        changed(13, b'2'),
+        changed(13, b'3'),
         Vec::new(),
     ] {
         fs::write(nodes.path("bad"), bytes).expect("it is written");
@@ -209,7 +209,7 @@ fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
     error: bad: the backup is damaged or cut short; take another copy of it
     error: bad: the backup is damaged or cut short; take another copy of it
     error: bad: the backup is damaged or cut short; take another copy of it
-    error: bad: the backup has format 2, and this program reads 1: use a later release
+    error: bad: the backup has format 3, and this program reads 1 and 2: use a later release
     error: bad: this is neither a file of `synod admin backup` nor a data folder
     ");
     assert_snapshot!(&nodes.fails("admin restore . --check", 2), @"error: .: it has no file `identity`; name the data folder of one node, such as n3");
