@@ -27,6 +27,12 @@ pub struct Config {
     pub algorithm: Option<String>,
     /// The folder that `synod certs` writes. `None`: the cluster speaks plaintext.
     pub certs: Option<PathBuf>,
+    /// Addresses off loopback need no certificates.
+    pub plaintext: bool,
+    /// A node with an empty folder waits for all nodes before the cluster begins. That is the default.
+    pub begin_with_all: bool,
+    /// A node takes no write that could grow its store past this many bytes.
+    pub store_limit: Option<u64>,
     /// The ids ascend. They have gaps where nodes have left a Raft cluster.
     pub nodes: Vec<Member>,
     /// The algorithm's settings by name, each with its value as a command line has it.
@@ -50,22 +56,6 @@ pub struct Member {
     pub routes: BTreeMap<NodeId, String>,
 }
 
-/// The contents and the path of a config file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct ConfigFile {
-    /// A running node polls this file for new addresses.
-    pub path: PathBuf,
-    /// The cluster, with its paths joined to the file's folder.
-    pub config: Config,
-    /// A node with an empty folder waits for all nodes of the config before the cluster begins.
-    pub begin_with_all: bool,
-    /// A node takes no write that could grow its store past this many bytes.
-    pub store_limit: Option<u64>,
-    /// The file allows addresses off loopback without certificates.
-    pub(crate) plaintext: bool,
-}
-
 /// An invalid config.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{place}: {why}")]
@@ -84,8 +74,7 @@ struct RawConfig {
     certs: Option<Spanned<PathBuf>>,
     #[serde(default)]
     plaintext: bool,
-    #[serde(default)]
-    begin_with_all: bool,
+    begin_with_all: Option<bool>,
     store_limit: Option<Spanned<toml::Value>>,
     #[serde(default)]
     node: Vec<RawNode>,
@@ -108,12 +97,12 @@ struct RawNode {
 /// An error at an offset of the text.
 type ErrorAtOffset = (usize, String);
 
-impl ConfigFile {
+impl Config {
     /// Reads a config file. Paths in it are relative to its folder.
     ///
     /// # Errors
     /// The file cannot be read, or describes no cluster.
-    pub fn read(path: &Path) -> Result<ConfigFile, ConfigError> {
+    pub fn read(path: &Path) -> Result<Config, ConfigError> {
         let file_error = |why| ConfigError { place: path.display().to_string(), why };
         let mut bytes = Vec::new();
         let read = File::open(path).and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes));
@@ -122,42 +111,22 @@ impl ConfigFile {
             return Err(file_error("it has more than 1 MiB, so it cannot be a cluster's config".into()));
         }
         let text = synod_cli_encoding::decode(bytes).map_err(|error| file_error(error.to_string()))?;
-        ConfigFile::parse(&text, path)
-    }
-
-    fn parse(text: &str, path: &Path) -> Result<ConfigFile, ConfigError> {
-        let syntax_error =
-            |error: toml::de::Error| (error.span().map_or(0, |span| span.start), error.message().to_owned());
-        let raw = toml::from_str::<RawConfig>(text).map_err(syntax_error);
-        let validate = |raw: RawConfig| {
-            let begin_with_all = raw.begin_with_all;
-            let plaintext = raw.plaintext;
-            let store_limit = raw.store_limit.as_ref().map(store_limit).transpose()?;
-            let config = raw.validate(path.parent().unwrap_or(Path::new("")))?;
-            Ok(ConfigFile { path: path.to_owned(), config, begin_with_all, store_limit, plaintext })
-        };
-        raw.and_then(validate).map_err(|(at, why)| {
-            let line = 1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count();
-            let has_backslash = text.lines().nth(line - 1).is_some_and(|line| line.contains('\\'));
-            let hint = if has_backslash { "; write a path with backslashes in 'single quotes'" } else { "" };
-            ConfigError { place: format!("{}, line {line}", path.display()), why: why + hint }
-        })
-    }
-}
-
-impl Config {
-    /// Reads a config file. Paths in it are relative to its folder.
-    ///
-    /// # Errors
-    /// The file cannot be read, or describes no cluster.
-    pub fn read(path: &Path) -> Result<Config, ConfigError> {
-        ConfigFile::read(path).map(|file| file.config)
+        Config::parse(&text, path)
     }
 
     /// # Errors
     /// The text describes no cluster.
     pub fn parse(text: &str, path: &Path) -> Result<Config, ConfigError> {
-        ConfigFile::parse(text, path).map(|file| file.config)
+        let syntax_error =
+            |error: toml::de::Error| (error.span().map_or(0, |span| span.start), error.message().to_owned());
+        let raw = toml::from_str::<RawConfig>(text).map_err(syntax_error);
+        let folder = path.parent().unwrap_or(Path::new(""));
+        raw.and_then(|raw| raw.validate(folder)).map_err(|(at, why)| {
+            let line = 1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count();
+            let has_backslash = text.lines().nth(line - 1).is_some_and(|line| line.contains('\\'));
+            let hint = if has_backslash { "; write a path with backslashes in 'single quotes'" } else { "" };
+            ConfigError { place: format!("{}, line {line}", path.display()), why: why + hint }
+        })
     }
 
     /// Finds a node of this config, which may lack members that have joined the cluster since.
@@ -218,6 +187,10 @@ impl Config {
         let mut text = line("name", &self.name);
         text.extend(self.algorithm.iter().map(|algorithm| line("algorithm", algorithm)));
         text.extend(self.certs.iter().map(|certs| line("certs", &certs.to_string_lossy())));
+        text.extend(self.plaintext.then_some("plaintext = true\n"));
+        text.extend((!self.begin_with_all).then_some("begin_with_all = false\n"));
+        text.extend(self.store_limit.map(|bytes| line("store_limit", &format!("{bytes} B"))));
+
         for Member { id, address, listen, metrics, data, routes } in &self.nodes {
             let _ = write!(text, "\n[[node]]\nid = {}\n{}", id.0, line("address", address));
             if listen != address {
@@ -286,6 +259,9 @@ impl RawConfig {
             name: self.name.into_inner(),
             algorithm: self.algorithm,
             certs: self.certs.map(|certs| path(folder, &certs)).transpose()?,
+            plaintext: self.plaintext,
+            begin_with_all: self.begin_with_all.unwrap_or(true),
+            store_limit: self.store_limit.as_ref().map(store_limit).transpose()?,
             nodes: nodes.into_values().collect(),
             settings,
         })

@@ -7,7 +7,7 @@
 //! [`synod_runtime_driver::Machine`], so it is not compiled here for each algorithm.
 #![warn(missing_docs)]
 pub mod config;
-pub use config::{Config, ConfigError, ConfigFile, Member};
+pub use config::{Config, ConfigError, Member};
 
 mod error;
 pub use error::Error;

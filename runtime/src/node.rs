@@ -24,7 +24,7 @@ use synod_runtime_log::{Folder, Forgetful, LogError, Opened, OsFolder};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::{
-    Config, ConfigFile, Error,
+    Config, Error,
     config::{MAX_NODES, host, is_loopback},
     error::printable,
     markers::LISTENS_ON,
@@ -84,7 +84,7 @@ use start::{OpenedFolder, Startup};
 /// not read.
 const QUEUE_CAPACITY: usize = 1_024;
 /// The size of one file of the write-ahead log.
-const SEGMENT_BYTES: usize = 16 << 20;
+pub(crate) const SEGMENT_BYTES: usize = 16 << 20;
 const TEST_SEGMENT_BYTES: usize = 64 << 10;
 
 /// The settings with which [`serve`] runs one node.
@@ -92,7 +92,7 @@ pub struct NodeOptions {
     /// The whole cluster, with this node's ports and data folder.
     pub config: Config,
     /// The file that the config was read from. The node follows changes of its addresses.
-    pub file: Option<ConfigFile>,
+    pub file: Option<PathBuf>,
     /// The node to run, which the config must have.
     pub id: NodeId,
     /// A name such as `raft`. The node refuses peers and data folders with another.
@@ -143,9 +143,6 @@ struct NodeInfo {
     /// The identity that the node presents to its peers.
     greeting: outbound::Greeting,
     clock: clock::Clock,
-    store_limit: Option<u64>,
-    /// The cluster has certificates, or its config allows plaintext.
-    may_leave_loopback: bool,
     /// The latencies and status codes of clients' calls, for the metrics.
     calls: Arc<Mutex<services::CallStats>>,
     rpc_log: Option<traced_rpc::RpcLog>,
@@ -160,7 +157,7 @@ impl NodeInfo {
             Err(format!("the id of a node is a number from 1 to {MAX_NODES}"))
         } else if host(address).is_none_or(|host| host.len() > 253) {
             Err(format!("{} is not an address; write HOST:PORT, such as 127.0.0.1:7004", printable(address)))
-        } else if !self.may_leave_loopback && !is_loopback(address) {
+        } else if self.config.certs.is_none() && !self.config.plaintext && !is_loopback(address) {
             Err(format!(
                 "{address} is not on loopback, and the config of {} has neither `certs` nor `plaintext = true`",
                 self.id
@@ -220,7 +217,6 @@ fn run(
             "the config has no {missing_id}; number the nodes of {algorithm} from 1, without gaps"
         )));
     }
-    let may_leave_loopback = config.certs.is_some() || file.as_ref().is_none_or(|file| file.plaintext);
     let live_config =
         LiveConfig::watch(id, config, Tls::of_node(config, id)?, file.clone(), nodes_may_change)?;
     // Fail early if the process may open too few files for its connections.
@@ -265,8 +261,6 @@ fn run(
         let current = live_config.get();
         runtime.block_on(outbound::greet(&current.config, current.tls.as_ref(), greeting, time_limit))
     };
-    let (begins_with_all, store_limit) =
-        file.as_ref().map_or((false, None), |it| (it.begin_with_all, it.store_limit));
     let startup = Startup {
         options: &options,
         data,
@@ -275,7 +269,6 @@ fn run(
         members: &members,
         greet,
         peer_table: &peer_table,
-        begins_with_all,
         encodes_field_names: unbooted.has_names(),
     };
     let mut data_folder = startup.open(&mut *unbooted)?;
@@ -284,16 +277,14 @@ fn run(
             let _ = sender.send(());
         }
     };
-    let has_stored_first_members = data_folder.meta.first_members.is_some();
-    if begins_with_all && !has_stored_first_members {
-        // The program that embeds this node may start its peers next.
-        announce_start();
-    }
-    // With `begin_with_all`, a new node waits here for its peers, unless it is told to stop.
+    // A new node waits here for its peers, unless it is told to stop. A program that embeds it may start them
+    // only after this one.
+    let tls = live_config.get().tls.clone();
     if !runtime.block_on(startup.wait_for_all(
         &mut data_folder,
-        live_config.get().tls.as_ref(),
+        tls.as_ref(),
         &mut controls,
+        &mut announce_start,
     ))? {
         return Ok(());
     }
@@ -362,8 +353,6 @@ fn run(
         shares_sessions: unbooted.shares_sessions(),
         greeting,
         clock,
-        store_limit,
-        may_leave_loopback,
         calls: Arc::default(),
         rpc_log: unbooted.has_tracer().then(|| traced_rpc::RpcLog::new(clock.booted)),
         host: host.clone(),
@@ -389,7 +378,7 @@ fn run(
         },
         &mut outputs,
     );
-    if store_limit.is_some() && machine.report().is_none_or(|report| report.store_bytes.is_none()) {
+    if config.store_limit.is_some() && machine.report().is_none_or(|report| report.store_bytes.is_none()) {
         crate::warn("`store_limit` has no effect, because this node does not report the size of a store");
     }
 

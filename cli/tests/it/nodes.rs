@@ -65,7 +65,9 @@ impl Cluster {
                 "[[node]]\nid = {id}\naddress = \"127.0.0.1:{port}\"\nmetrics = \"127.0.0.1:{metrics}\"\n"
             )
         };
-        let text = format!("name = \"test\"\n{}", (1..=nodes).map(node).collect::<String>());
+        // These tests start one node after the other. Those in `operator` have the default.
+        let text =
+            format!("begin_with_all = false\nname = \"test\"\n{}", (1..=nodes).map(node).collect::<String>());
         fs::write(folder.join("cluster.toml"), text).expect("it is written");
         Cluster { folder, port, nodes, algorithm: "raft" }
     }
@@ -138,7 +140,7 @@ fn the_store_outlives_all_its_processes_and_one_of_its_disks() {
     }
     cluster.refuses("kv cas colour blue red", 1, "not set");
     cluster.refuses("admin members 1,2,9", 2, "denied: stranger: 9");
-    cluster.prints("admin snapshot 1");
+    eventually("a snapshot", || synod(&cluster.folder, "admin snapshot 1").status.success().then_some(()));
     drop(nodes);
     // Dropping the nodes has killed all three processes.
     cluster.refuses("kv get colour --timeout 100ms", 10, "is the cluster up");

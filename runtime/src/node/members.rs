@@ -151,31 +151,29 @@ impl FirstMembers {
         }
     }
 
-    /// Compares the settings with those of a data folder's last boot, and fails if a fixed one has changed. A
-    /// setting that only one side has is ignored, because releases differ. Returns a warning for each changed
-    /// setting that is declared neither fixed nor free.
-    pub(super) fn check_stored(&self, folder: &str, stored: &Json) -> Result<Vec<String>, String> {
-        for name in self.declared.fixed() {
-            if let Some((old, new)) =
-                setting(stored, name).zip(setting(&self.settings, name)).filter(|(old, new)| old != new)
-            {
+    /// Compares the settings with those of a data folder's last boot, and fails if one has changed that is
+    /// not declared as free. A setting that only one side has is ignored, because releases differ.
+    pub(super) fn check_stored(&self, folder: &str, stored: &Json) -> Result<(), String> {
+        let changed = changed_settings("", stored, &self.settings);
+        let unclassified =
+            changed.iter().map(String::as_str).filter(|it| self.declared.may_change(it).is_none());
+
+        for name in self.declared.fixed().map(|name| -> &str { name }).chain(unclassified) {
+            let Some((old, new)) = setting(stored, name).zip(setting(&self.settings, name)) else { continue };
+            if old != new {
+                let why = match self.declared.may_change(name) {
+                    Some(_) => "The stored data depends on this setting",
+                    None => "`Simulated::deployment` does not declare this setting as `free`",
+                };
                 return Err(format!(
-                    "{folder} was written with `{name} = {old}`, and the config has `{name} = {new}`. The stored data depends on this \
-                     setting, so a change could hide acknowledged writes: set it back, or make a new cluster. A default may follow the \
-                     number of nodes; then write the old value into `[settings]`. If only the last start \
-                     had the wrong value, set `settings` to null in the folder's file `meta`"
+                    "{folder} was written with `{name} = {old}`, and the config has `{name} = {new}`. {why}, so a change could hide \
+                     acknowledged writes: set it back, or make a new cluster. A default may follow the number of nodes; then write \
+                     the old value into `[settings]`. If only the last start had the wrong value, set `settings` to null in the \
+                     folder's file `meta`"
                 ));
             }
         }
-        let unclassified = changed_settings("", stored, &self.settings)
-            .into_iter()
-            .filter(|it| self.declared.may_change(it).is_none());
-        let warning = |name| {
-            format!(
-                "the setting `{name}` has changed, and the algorithm does not say whether its stored data depends on it; classify it in `Simulated::deployment`"
-            )
-        };
-        Ok(unclassified.map(warning).collect())
+        Ok(())
     }
 
     /// Refuses a peer that has other first members or other fixed settings. The peer sends the former in
@@ -242,7 +240,8 @@ mod tests {
     use super::{Config, FirstMembers};
 
     fn config() -> Config {
-        Config { name: "a".into(), algorithm: None, certs: None, nodes: Vec::new(), settings: Vec::new() }
+        Config::parse("name = 'a'\n[[node]]\nid = 1\naddress = 'localhost:1'", "".as_ref())
+            .expect("it is valid")
     }
 
     #[test]
@@ -251,18 +250,17 @@ mod tests {
         assert_eq!(text(json!({ "members": [1, 2, 3] })), "members = [1,2,3]");
         assert_eq!(
             text(json!({ "group_sizes": [3, 1, 1], "shards": 12, "joined": null })),
-            "nodes = 0, group_sizes = [3,1,1], shards = 12, joined = null"
+            "nodes = 1, group_sizes = [3,1,1], shards = 12, joined = null"
         );
     }
 
     #[test]
-    fn each_change_of_a_setting_that_is_not_classified_gets_a_warning() {
-        let settings = |n| json!({ "same": 1, "link": { "window": n }, "retry": { "secs": n, "nanos": 0 }, format!("only{n}"): 1 });
-        let members = FirstMembers::new(&config(), "any", &settings(2), Default::default());
-        let warnings = members.check_stored("n1", &settings(1)).expect("nothing is fixed");
-        assert_eq!(
-            Vec::from_iter(warnings.iter().filter_map(|it| it.split('`').nth(1))),
-            ["link.window", "retry"]
-        );
+    fn a_change_of_a_setting_that_is_not_classified_is_refused() {
+        let settings = json!({ "link": { "window": 1 }, "retry": { "secs": 1, "nanos": 0 }, "new": 1 });
+        let members = FirstMembers::new(&config(), "any", &settings, Default::default());
+        let refusal = |stored| members.check_stored("n1", &stored).err().unwrap_or_default();
+        assert_eq!(refusal(json!({ "link": { "window": 1 }, "gone": 1 })), "");
+        assert!(refusal(json!({ "link": { "window": 2 } })).contains("`link.window = 2`"));
+        assert!(refusal(json!({ "retry": { "secs": 2, "nanos": 0 } })).contains("`retry = "));
     }
 }

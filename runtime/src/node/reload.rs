@@ -4,6 +4,7 @@
 //! The files are polled, because Kubernetes replaces them and sends no signal. A thread does that, so a slow
 //! disk cannot stall the node.
 use std::{
+    path::{Path, PathBuf},
     sync::Arc,
     thread,
     time::{Duration, Instant, SystemTime},
@@ -14,7 +15,7 @@ use tokio::sync::watch;
 
 use super::addresses::Addresses;
 use crate::{
-    Config, ConfigFile, Error,
+    Config, Error,
     tls::{Tls, Validity},
     warn,
 };
@@ -52,7 +53,7 @@ impl LiveConfig {
         id: NodeId,
         config: &Config,
         tls: Option<Tls>,
-        file: Option<ConfigFile>,
+        file: Option<PathBuf>,
         nodes_may_change: bool,
     ) -> Result<LiveConfig, Error> {
         let current = CurrentConfig {
@@ -104,10 +105,11 @@ fn update(sender: &watch::Sender<Arc<CurrentConfig>>, edit: impl FnOnce(&mut Cur
 
 fn poll_files(
     id: NodeId,
-    file: Option<ConfigFile>,
+    file: Option<PathBuf>,
     nodes_may_change: bool,
     sender: &watch::Sender<Arc<CurrentConfig>>,
 ) {
+    let at_start = sender.borrow().config.clone();
     let mut config_failed = false;
     let mut tls_failed = false;
     let mut reminders = Vec::new();
@@ -115,9 +117,9 @@ fn poll_files(
         thread::sleep(POLL_INTERVAL);
 
         let old = sender.borrow().clone();
-        let config = file
-            .as_ref()
-            .map_or(Ok(None), |file| reread_config(id, file, old.addresses.file(), nodes_may_change));
+        let config = file.as_ref().map_or(Ok(None), |file| {
+            reread_config(id, file, &at_start, old.addresses.file(), nodes_may_change)
+        });
         let (config, ignores_config) = ignore_if_invalid(config, &mut config_failed, "addresses");
         let (tls, ignores_certificates) =
             ignore_if_invalid(reread_tls(id, &old), &mut tls_failed, "certificates");
@@ -162,13 +164,13 @@ fn ignore_if_invalid<T>(
 /// Returns the config if the file has changed, or an error if the change needs a restart.
 fn reread_config(
     id: NodeId,
-    at_start: &ConfigFile,
+    path: &Path,
+    at_start: &Config,
     old: &Config,
     nodes_may_change: bool,
 ) -> Result<Option<Config>, String> {
-    let ConfigFile { path, config: new, store_limit, .. } =
-        ConfigFile::read(&at_start.path).map_err(|error| error.to_string())?;
-    if new == *old && store_limit == at_start.store_limit {
+    let new = Config::read(path).map_err(|error| error.to_string())?;
+    if new == *old {
         return Ok(None);
     }
 
@@ -182,7 +184,7 @@ fn reread_config(
         ("`certs`", new.certs != old.certs),
         ("the number of nodes", !nodes_may_change && (new.nodes.len() != old.nodes.len() || skips_an_id)),
         ("this node's entry", data_and_ports(&new).is_none()),
-        ("`store_limit`", store_limit != at_start.store_limit),
+        ("`store_limit`", new.store_limit != old.store_limit),
         ("a setting", new.settings != old.settings),
         (
             "this node's `data`",
@@ -194,7 +196,7 @@ fn reread_config(
     }
 
     tracing::info!("{id} has read new addresses from {}", path.display());
-    if data_and_ports(&new) != data_and_ports(&at_start.config) {
+    if data_and_ports(&new) != data_and_ports(at_start) {
         tracing::warn!("{id} keeps its ports until a restart, although {} names others", path.display());
     }
     Ok(Some(new))

@@ -153,7 +153,7 @@ impl EventLoop {
             ("synod_term", "The node's term, ballot or epoch.", report.term),
             ("synod_commit_index", "How much the node knows to be committed.", report.commit_index),
             ("synod_store_bytes", "The size of the store, as its limit counts it.", report.store_bytes),
-            ("synod_store_limit_bytes", "The config's store_limit.", self.info.store_limit),
+            ("synod_store_limit_bytes", "The config's store_limit.", self.info.config.store_limit),
         ] {
             metrics.extend(value.map(|value| gauge(name, help, value)));
         }

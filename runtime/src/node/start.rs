@@ -45,9 +45,6 @@ pub(super) struct Startup<'a> {
     /// This node's record of its peers' disks and folders, against which it checks their greetings and
     /// answers.
     pub(super) peer_table: &'a PeerTable,
-    /// The config sets `begin_with_all`, so a node with an empty folder waits for all nodes before the
-    /// cluster begins.
-    pub(super) begins_with_all: bool,
     /// Whether the node encodes fields and variants by name, and not by position.
     pub(super) encodes_field_names: bool,
 }
@@ -120,11 +117,8 @@ impl Startup<'_> {
         };
 
         if let Some(stored) = &meta.settings {
-            let warnings =
-                self.members.check_stored(&format!("the data folder {}", self.data.display()), stored);
-            for warning in warnings.map_err(Error::Setup)? {
-                warn(&warning);
-            }
+            let folder = format!("the data folder {}", self.data.display());
+            self.members.check_stored(&folder, stored).map_err(Error::Setup)?;
             self.check_spares(stored, &meta)?;
         }
         if meta.restored.as_ref().is_some_and(|restored| !restored.is_finished) {
@@ -225,7 +219,7 @@ impl Startup<'_> {
             ));
         }
 
-        if is_unbound && is_empty && self.begins_with_all {
+        if is_unbound && is_empty && self.options.config.begin_with_all {
             // The caller greets the peers later, while it waits for all first members to start.
             return Ok(data_folder);
         }

@@ -1,5 +1,4 @@
-//! The config option `begin_with_all`: a node with an empty folder waits at startup until it knows that no
-//! cluster of its name exists without it.
+//! A node with an empty folder waits at startup until it knows that no cluster of its name exists without it.
 //!
 //! The node knows that when all other nodes say in one round that they wait too, or when a node that has
 //! begun admits it. Until then it answers each call with UNAVAILABLE, and adds the metadata `synod-waits` if
@@ -14,7 +13,7 @@ use synod_protocol::NodeId;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::{TcpListener, TcpStream},
-    sync::mpsc,
+    sync::{Notify, mpsc},
     task::JoinSet,
     time::{sleep, timeout},
 };
@@ -31,7 +30,7 @@ use super::{
     inbound::{HELLO, ORIGIN},
     listener,
     members::FirstMembers,
-    outbound::{self, Greeting},
+    outbound,
     profile::DiskProfile,
     start::{OpenedFolder, Startup},
 };
@@ -58,12 +57,15 @@ impl Startup<'_> {
         data_folder: &mut OpenedFolder,
         tls: Option<&Tls>,
         controls: &mut mpsc::UnboundedReceiver<Control>,
+        on_wait: &mut dyn FnMut(),
     ) -> Result<bool, Error> {
         if data_folder.meta.first_members.is_some() {
             return Ok(true);
         }
         let listener = listener::bind(&self.options.config.require(self.options.id)?.listen)?;
-        let routes = refusing_routes(Arc::new((data_folder.greeting.clone(), self.members.clone())));
+        let peer_has_begun = Arc::new(Notify::new());
+        let routes =
+            refusing_routes(data_folder.greeting.hello.clone(), self.members.clone(), peer_has_begun.clone());
         let serving = async {
             match tls {
                 None => serve(listener, routes, |socket| async { Ok(socket) }).await,
@@ -71,7 +73,7 @@ impl Startup<'_> {
             }
         };
         tokio::select! {
-            waited = self.greet_until_admitted(data_folder, tls) => waited.map(|()| true),
+            waited = self.greet_until_admitted(data_folder, tls, &peer_has_begun, on_wait) => waited.map(|()| true),
             Some(Control::Stop) = controls.recv() => Ok(false),
             () = serving => Ok(false),
         }
@@ -83,6 +85,8 @@ impl Startup<'_> {
         &self,
         data_folder: &mut OpenedFolder,
         tls: Option<&Tls>,
+        peer_has_begun: &Notify,
+        on_wait: &mut dyn FnMut(),
     ) -> Result<(), Error> {
         let id = self.options.id;
         let config = &self.options.config;
@@ -112,7 +116,7 @@ impl Startup<'_> {
 
             let names = missing.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
             let line = format!(
-                "{id} has an empty data folder, and{WAITS_FOR_MEMBERS}{names}: with `begin_with_all`, a new cluster needs all its nodes{}",
+                "{id} has an empty data folder, and{WAITS_FOR_MEMBERS}{names}: a new cluster needs all its nodes{}",
                 String::from_iter(reasons)
             );
             // Nodes that start together are not all up at once, which needs no warning.
@@ -121,16 +125,17 @@ impl Startup<'_> {
                 last_warning = line;
             }
 
-            sleep(pause).await;
+            on_wait();
+            // A chain's master would exclude a server that sleeps through the beginning.
+            let _ = timeout(pause, peer_has_begun.notified()).await;
             pause = MAX_PAUSE.min(pause * 2);
         }
     }
 }
 
-fn refusing_routes(own: Arc<(Greeting, FirstMembers)>) -> Routes {
+fn refusing_routes(own: Hello, members: FirstMembers, peer_has_begun: Arc<Notify>) -> Routes {
     let answer = move |headers: HeaderMap| {
-        let (greeting, members) = &*own;
-        let status = refusal(&MetadataMap::from_headers(headers), &greeting.hello, members);
+        let status = refusal(&MetadataMap::from_headers(headers), &own, &members, &peer_has_begun);
         std::future::ready(status.into_http::<axum::body::Body>())
     };
     axum::Router::new().fallback(answer).into()
@@ -138,7 +143,7 @@ fn refusing_routes(own: Arc<(Greeting, FirstMembers)>) -> Routes {
 
 /// Returns the error with which a waiting node answers a call. A peer's `Origin` lets it check that their
 /// first members are the same.
-fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Status {
+fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers, peer_has_begun: &Notify) -> Status {
     let bytes = |name| metadata.get_bin(name)?.to_bytes().ok();
     let hello = bytes(HELLO).and_then(|bytes| Hello::decode(bytes).ok());
     let origin = bytes(ORIGIN).and_then(|bytes| Origin::decode(bytes).ok());
@@ -156,6 +161,9 @@ fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Statu
     if let Some(origin) = origin {
         if let Err(refusal) = members.check_peer((id, peer), &origin, metadata) {
             return refusal;
+        }
+        if !origin.is_probe {
+            peer_has_begun.notify_one();
         }
         status.metadata_mut().insert(WAITS, MetadataValue::from_static("true"));
     }

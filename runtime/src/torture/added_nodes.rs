@@ -83,9 +83,7 @@ pub(super) async fn add_nodes(
     }
     let path = folder.join("cluster.toml");
     fs::create_dir_all(&folder).map_err(&io_error)?;
-    // With `begin_with_all`, a node with an empty folder waits for all nodes of the config before it begins a
-    // cluster.
-    fs::write(&path, format!("begin_with_all = true\n{}", config.to_toml())).map_err(&io_error)?;
+    fs::write(&path, config.to_toml()).map_err(&io_error)?;
     if let Some(authority) = &old_config.certs {
         fs::create_dir_all(folder.join("certs")).map_err(&io_error)?;
         for name in ["ca.pem", "ca.key"] {

@@ -2,7 +2,7 @@
 use std::{fs, path::Path};
 
 use proptest::prelude::*;
-use synod_runtime::{Config, ConfigFile};
+use synod_runtime::Config;
 
 /// `routes.2` is the address by which n1 reaches n2, such as a proxy's.
 const TWO_NODES: &str = r#"name = "demo"
@@ -30,17 +30,11 @@ fn parse(text: &str) -> Result<Config, String> {
 fn a_config_reads_back_as_it_is_written() {
     let config = parse(TWO_NODES).expect("it is one");
     assert_eq!(config.settings[1], ("quorums.phase_1".to_owned(), "2".to_owned()));
-    assert_eq!(parse(&config.to_toml()), Ok(config));
-}
+    assert_eq!(parse(&config.to_toml()), Ok(config.clone()));
+    assert_eq!(parse(&format!("begin_with_all = true\n{TWO_NODES}")), Ok(config.clone()));
 
-/// With `begin_with_all`, a node with an empty data folder waits for all nodes before the cluster begins.
-#[test]
-fn a_cluster_begins_with_all_only_if_its_file_says_so() {
-    let path = crate::folder("begin").join("c.toml");
-    for (top, is_set) in [("", false), ("begin_with_all = true\n", true)] {
-        fs::write(&path, top.to_owned() + TWO_NODES).expect("it is written");
-        assert_eq!(ConfigFile::read(&path).map(|file| file.begin_with_all), Ok(is_set));
-    }
+    let config = Config { plaintext: true, begin_with_all: false, store_limit: Some(2_000), ..config };
+    assert_eq!(parse(&config.to_toml()), Ok(config));
 }
 
 #[test]

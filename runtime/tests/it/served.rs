@@ -26,7 +26,7 @@ fn config(test: &str, has_certs: bool) -> Config {
     let port = free_ports(2).expect("there are ports");
     let node = |id: u16| format!("[[node]]\nid = {id}\naddress = \"127.0.0.1:{}\"\n", port + id - 1);
     let certs = if has_certs { "certs = \"certs\"" } else { "" };
-    let text = format!("name = \"test\"\n{certs}\n{}{}", node(1), node(2));
+    let text = format!("name = \"test\"\nbegin_with_all = false\n{certs}\n{}{}", node(1), node(2));
     let config = Config::parse(&text, &folder(test).join("cluster.toml")).expect("it is a config");
     if has_certs {
         certs::write(&config, SystemTime::now() + Duration::from_secs(3_600)).expect("they are written");

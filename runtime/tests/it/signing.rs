@@ -50,13 +50,8 @@ fn a_cluster_that_turns_tls_on_keeps_its_keys() {
     let file = folder.join("cluster.toml");
     let certs = folder.join("certs");
     let keys = folder.join("keys");
-    let config = Config {
-        name: "signers".into(),
-        algorithm: None,
-        certs: Some(certs.clone()),
-        nodes: Vec::new(),
-        settings: Default::default(),
-    };
+    let text = "name = 'a'\ncerts = 'certs'\n[[node]]\nid = 1\naddress = 'a:1'";
+    let config = Config::parse(text, &file).unwrap();
     assert_eq!(signing::folder(&config, &file), certs);
     // `signing::folder` chooses where the keys are read from: `certs`, unless only `keys` has any.
     signing::write(&keys, 1).unwrap();

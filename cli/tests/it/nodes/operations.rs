@@ -118,7 +118,7 @@ fn a_node_follows_new_addresses_and_ignores_other_changes() {
     cluster.prints("kv put colour blue");
     let good = read_file(&cluster.folder, "cluster.toml");
     for (more, expected) in
-        [("[settings]\nsend_early = false\n", "a setting has changed"), ("[[node\n", "line 10")]
+        [("[settings]\nsend_early = false\n", "a setting has changed"), ("[[node\n", "line 11")]
     {
         cluster.edit(|_| good.clone() + more);
         first.says(expected);
@@ -226,7 +226,7 @@ fn a_node_keeps_its_store_private_and_below_its_limit() {
     use std::os::unix::fs::PermissionsExt;
     let cluster = Cluster::new("nodes-store-limit", 1);
     cluster.edit(|text| format!("store_limit = \"8KiB\"\n{text}"));
-    let _node = cluster.start_after("umask 022", "--id 1");
+    let node = cluster.start_after("umask 022", "--id 1 --record run");
     let value = "v".repeat(5_000);
     cluster.prints(&format!("kv put a {value}"));
     cluster.refuses(&format!("kv put b {value} --timeout 60s"), 2, "could take it past 8192; delete keys");
@@ -235,9 +235,13 @@ fn a_node_keeps_its_store_private_and_below_its_limit() {
     assert!(cluster.metric(1, "synod_call_seconds_count") >= 2);
     cluster.prints("kv delete a");
     cluster.prints(&format!("kv put b {value}"));
-    for (path, mode) in [("n1", 0o700), ("n1/log-00000000000000000000", 0o600)] {
+
+    cluster.prints("admin backup all");
+    node.shut_down();
+    cluster.refuses("merge run", 0, "merging");
+    for path in ["n1", "n1/log-00000000000000000000", "all", "run/n1-life-1.steps.jsonl", "run/trace.jsonl"] {
         let permissions = fs::metadata(cluster.folder.join(path)).expect("it is there").permissions();
-        assert_eq!(permissions.mode() & 0o777, mode);
+        assert_eq!(permissions.mode() & 0o077, 0, "{path}");
     }
 }
 

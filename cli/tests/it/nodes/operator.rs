@@ -35,6 +35,7 @@ struct Nodes {
     name: String,
     algorithm: &'static str,
     port: u16,
+    begins_with_all: bool,
     running: BTreeMap<u16, Child>,
 }
 
@@ -50,7 +51,21 @@ impl Nodes {
     fn new(name: &str, algorithm: &'static str, nodes: u16, settings: &str) -> Nodes {
         let folder = folder(&format!("nodes-{name}"));
         let port = free_ports(nodes.max(5)).expect("there are ports");
-        let new = Nodes { folder, name: name.into(), algorithm, port, running: BTreeMap::new() };
+        let new = Nodes {
+            folder,
+            name: name.into(),
+            algorithm,
+            port,
+            begins_with_all: true,
+            running: BTreeMap::new(),
+        };
+        new.configure(nodes, settings);
+        new
+    }
+
+    /// Returns nodes that take part without waiting for each other, so that only the later guards stop them.
+    fn hasty(name: &str, algorithm: &'static str, nodes: u16, settings: &str) -> Nodes {
+        let new = Nodes { begins_with_all: false, ..Nodes::new(name, algorithm, nodes, settings) };
         new.configure(nodes, settings);
         new
     }
@@ -65,7 +80,8 @@ impl Nodes {
     fn configure(&self, nodes: u16, settings: &str) {
         let node = |id| format!("[[node]]\nid = {id}\naddress = \"127.0.0.1:{}\"\n", self.port + id - 1);
         let nodes: String = (1..=nodes).map(node).collect();
-        let text = format!("name = \"{}\"\n{nodes}[settings]\n{settings}\n", self.name);
+        let top = if self.begins_with_all { "" } else { "begin_with_all = false\n" };
+        let text = format!("{top}name = \"{}\"\n{nodes}[settings]\n{settings}\n", self.name);
         fs::write(self.path("cluster.toml"), text).expect("it is written");
     }
 

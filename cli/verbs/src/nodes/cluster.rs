@@ -259,6 +259,7 @@ fn plan(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) -> Re
     config.nodes.retain(|node| old.member(node.id).is_some());
     let own = |path: &PathBuf| path.strip_prefix(dir).unwrap_or(path).to_owned();
     config.name = old.name;
+    config.store_limit = old.store_limit;
     config.certs = old.certs.as_ref().map(own).or(config.certs);
     for (node, old) in config.nodes.iter_mut().zip(&old.nodes) {
         node.data = own(&old.data);

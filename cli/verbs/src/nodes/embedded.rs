@@ -56,8 +56,8 @@ impl<A: Simulated> EmbeddedNode<A> {
         self
     }
 
-    /// Reads the node's log, and returns when the node listens. Its cluster may not have a leader yet. With
-    /// `begin_with_all`, a new node goes on to wait for its peers.
+    /// Reads the node's log, and returns when the node listens. Its cluster may not have a leader yet, and
+    /// a new node may still wait for its peers.
     ///
     /// # Errors
     /// The config is invalid, the port or the data folder is in use, or the log cannot be read.

@@ -12,7 +12,7 @@ use anyhow::anyhow;
 use clap::Args;
 use synod_lab_core::{Entry, node_knobs};
 use synod_protocol::NodeId;
-use synod_runtime::{Config, ConfigFile, Launch, Member, certs, signing};
+use synod_runtime::{Config, Launch, Member, certs, signing};
 use synod_telemetry::live::{Exporter, Target};
 
 use super::{CONFIG, TelemetryArgs, settings};
@@ -65,6 +65,9 @@ impl ClusterShape {
             name: name.trim_start_matches('-').to_owned(),
             algorithm: Some(entry.name().to_owned()),
             certs: self.tls.then(|| "certs".into()),
+            plaintext: false,
+            begin_with_all: true,
+            store_limit: None,
             nodes: (1..=nodes).map(member).collect(),
             settings: BTreeMap::from_iter(self.set.clone()).into_iter().collect(),
         }
@@ -84,13 +87,7 @@ pub(super) fn placed(config: &Config, folder: &Path) -> Config {
 pub(super) fn write(entry: &Entry, config: &Config, folder: &Path) -> Result<Config, Failure> {
     settings(entry, &placed(config, folder), "the cluster cannot be created")?;
     let path = folder.join(CONFIG);
-    // `Config` lacks the store limit, so it is carried over from the file that is being replaced.
-    let limit = ConfigFile::read(&path).ok().and_then(|old| old.store_limit);
-    let limit = limit.map(|bytes| format!("store_limit = \"{bytes} B\"\n")).unwrap_or_default();
-    // With `begin_with_all`, a new node waits for all others before it takes part. That costs nothing here,
-    // because all start together.
-    let text = format!("begin_with_all = true\n{limit}{}", config.to_toml());
-    let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text));
+    let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, config.to_toml()));
     written.map_err(|error| Failure::environment(anyhow!("{}: {error}", path.display())))?;
     let config = Config::read(&path).map_err(Failure::usage)?;
     if config.certs.is_some() {

@@ -6,7 +6,7 @@ use clap::Args;
 use synod_lab_core::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{
-    ConfigFile, EmbeddedChannels, NodeOptions,
+    Config, EmbeddedChannels, NodeOptions,
     config::{MAX_NODES, host},
     metrics::{BOUNDS, Metric, Value},
     signing,
@@ -96,9 +96,9 @@ pub(super) fn node(mut args: NodeArgs) -> Result<Exit, Failure> {
 /// Runs the node as this process, or inside another program.
 pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Result<(), Failure> {
     let NodeArgs { algorithm: entry, telemetry, replaced_disk, .. } = args;
-    let file = ConfigFile::read(&args.config.path()).map_err(Failure::usage)?;
+    let file = args.config.path();
+    let config = Config::read(&file).map_err(Failure::usage)?;
     let id = NodeId(args.id);
-    let config = file.config.clone();
     let algorithm = entry.name().to_owned();
     let default = if args.tortured { entry.real.node_for_tests } else { entry.real.node };
 
@@ -115,8 +115,7 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Resu
         return Err(Failure::usage(anyhow!("--replaced-disk: the cluster has no {named}")));
     }
 
-    let node_config =
-        settings_from(default, entry, &config, first_members, &args.config.path().display().to_string())?;
+    let node_config = settings_from(default, entry, &config, first_members, &file.display().to_string())?;
     let nodes = config.nodes.len().max(size).max(node_config["members"].as_array().map_or(0, Vec::len));
     // This is the reason why the node could not rejoin after losing its disk, if there is one. The cluster of
     // a node that joins may be larger than its config.
@@ -167,11 +166,7 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Resu
     // The runtime boots this type-erased node from its data folder.
     let mut booting = (entry.real.unbooted)(&settings, spans);
     if entry.real.signs && config.member(id).is_some() {
-        booting.set_keys(signing::read(
-            &signing::folder(&config, &file.path),
-            config.nodes.len() as u32,
-            id,
-        )?);
+        booting.set_keys(signing::read(&signing::folder(&config, &file), config.nodes.len() as u32, id)?);
     }
 
     let record = telemetry.record;

@@ -72,8 +72,7 @@ impl Twin {
     pub(super) fn start(&self, launch: &Launch, out: &Path) -> Result<Local, Failure> {
         let file = out.join(format!("{TWIN}.toml"));
         let logs = out.join(TWIN);
-        let text = format!("begin_with_all = true\n{}", self.config.to_toml());
-        let written = fs::create_dir_all(&logs).and_then(|()| fs::write(&file, text));
+        let written = fs::create_dir_all(&logs).and_then(|()| fs::write(&file, self.config.to_toml()));
         written.map_err(|error| Failure::environment(anyhow!("{}: {error}", file.display())))?;
         let mut launch = Launch { logs, ..launch.clone() };
         for argument in &mut launch.arguments {

@@ -96,6 +96,15 @@ impl Folder {
         node
     }
 
+    /// Starts n1, n2 and n3 together, as a new cluster needs it.
+    pub(crate) fn start_all(&self, algorithm: &str) -> [Child; 3] {
+        let mut nodes = [1, 2, 3].map(|id| self.bank(&format!("node {algorithm} --id {id}")).start());
+        for node in &mut nodes {
+            assert!(node.says("listens on"), "{}", node.log());
+        }
+        nodes
+    }
+
     /// Runs a subcommand that must succeed, and returns what it prints.
     pub(crate) fn prints(&self, line: &str) -> String {
         let output = self.bank(line).output();

@@ -14,7 +14,7 @@ use crate::{
 async fn carries_all_values<A: Replication<Node: Replica<Machine = Journal>>>(settings: &str) {
     let folder = Folder::new("embedded", A::NAME, 3);
     let nodes = std::fs::read_to_string(folder.config()).expect("it is there");
-    let config = format!("algorithm = '{}'\nbegin_with_all = true\n{nodes}[settings]\n{settings}\n", A::NAME);
+    let config = format!("algorithm = '{}'\n{nodes}[settings]\n{settings}\n", A::NAME);
     std::fs::write(folder.config(), config).expect("it is written");
     let stranger =
         Client::<bank::Cluster>::connect(folder.config()).await.expect_err("it is another algorithm");

@@ -9,7 +9,7 @@ async fn is_backed_up_and_restored<A: Replication<Node: Replica<Machine = Bank>>
     let old = Folder::new(&test, "old", 3);
     // An earlier run has left the backup of a namesake, which `admin backup` would not replace.
     let _ = std::fs::remove_file(old.path.join("../monday.backup"));
-    let nodes = ["1", "2", "3"].map(|id| old.start(A::NAME, id));
+    let nodes = old.start_all(A::NAME);
     let deposit = Command::Deposit { account: 7, amount: 100 };
     assert_eq!(old.client::<A>().await.call(deposit.clone()).await, Ok(Receipt::Balance(100)));
     old.eventually_prints("admin status");
@@ -20,8 +20,12 @@ async fn is_backed_up_and_restored<A: Replication<Node: Replica<Machine = Bank>>
     let new = Folder::new(&test, "new", 3);
     new.prints("admin restore ../monday.backup");
     for balance in [200, 300] {
-        let _nodes = ["1", "2", "3"].map(|id| new.start(A::NAME, id));
+        let _nodes = new.start_all(A::NAME);
         assert_eq!(new.client::<A>().await.call(deposit.clone()).await, Ok(Receipt::Balance(balance)));
+        assert!(
+            new.eventually_prints("admin status").contains(" 1000000"),
+            "the terms are far above the old ones"
+        );
     }
 }
 
@@ -52,6 +56,7 @@ async fn the_error_says_whether_a_command_may_have_taken_effect() {
     let deposit = || client.call(Command::Deposit { account: 7, amount: 1 });
     assert!(matches!(deposit().await, Err(CommandError::NotExecuted(_))), "no node is up");
 
+    drop(folder.start_all("bank-raft"));
     let _minority = folder.start("bank-raft", "1");
     assert!(matches!(deposit().await, Err(CommandError::OutcomeUnknown(_))), "a node has seen it");
     assert!(matches!(client.call(Command::Balance(7)).await, Err(CommandError::NotExecuted(_))));

@@ -166,7 +166,7 @@ async fn is_upgraded_under_load<A: Replication<Node: Replica<Machine = Bank>>>()
     });
     assert!(refused.count() > 0);
 
-    let _nodes = ["1", "2", "3"].map(|id| folder.start(A::NAME, id));
+    let _nodes = folder.start_all(A::NAME);
     for (account, balance) in (0..).zip(balances) {
         assert_eq!(client.call(Command::Balance(account)).await, Ok(Receipt::Balance(balance)));
     }

@@ -16,7 +16,7 @@ impl EventLoop {
     /// whose store is newer.
     fn check_store_limit(&self, request: &str) -> Result<(), Status> {
         let enforces_limit = self.last_report.leader.is_none_or(|leader| leader == self.info.id);
-        let Some(limit) = self.info.store_limit else { return Ok(()) };
+        let Some(limit) = self.info.config.store_limit else { return Ok(()) };
         if !enforces_limit {
             return Ok(());
         }

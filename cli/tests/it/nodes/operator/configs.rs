@@ -1,7 +1,4 @@
-//! Configs with further nodes, `begin_with_all`, and the config of another cluster.
-//!
-//! With `begin_with_all`, a node with an empty folder waits for the other nodes before it takes part. That
-//! prevents added nodes from forming a second cluster.
+//! Configs with further nodes, nodes that wait with empty folders, and the config of another cluster.
 use synod_runtime::Operation;
 
 use super::{Nodes, has, until};
@@ -60,9 +57,9 @@ fn a_client_with_the_config_of_another_cluster_is_refused() {
 
 #[test]
 #[ignore = "slow"]
-fn nodes_that_begin_with_all_wait_for_the_last_one_and_never_again() {
+fn new_nodes_wait_for_the_last_one_and_never_again() {
     let mut nodes = Nodes::new("with-all", "raft", 3, "");
-    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = true\ncerts = \"certs\"\nname =");
+    nodes.write_edited_config("cluster.toml", "name =", "certs = \"certs\"\nname =");
     nodes.prints("certs");
     for id in [1, 2] {
         nodes.spawn(id, "");
@@ -86,13 +83,12 @@ fn nodes_that_begin_with_all_wait_for_the_last_one_and_never_again() {
 
 #[test]
 #[ignore = "slow"]
-fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_down() {
+fn added_nodes_start_no_second_cluster_while_the_first_is_down() {
     let mut nodes = Nodes::new("grow-apart", "raft", 1, "");
     nodes.start(&[1], "");
     nodes.put("colour", "blue");
     nodes.kill(&[1]);
     nodes.configure(3, "");
-    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
     nodes.write_edited_config("apart.toml", "id = 1\n", "id = 1\ndata = \"elsewhere\"\n");
     for id in [2, 3] {
         nodes.spawn(id, "--config apart.toml");
@@ -111,7 +107,6 @@ fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_do
 #[ignore = "slow"]
 fn the_only_first_member_of_a_grown_cluster_begins_no_second_one_without_its_folder() {
     let mut nodes = Nodes::new("grown-with-all", "raft", 2, "members = [1]\nspares = [2]");
-    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
     nodes.start(&[1, 2], "");
     nodes.wait_until_admitted(1);
     nodes.kill(&[2]);
@@ -126,7 +121,6 @@ fn the_only_first_member_of_a_grown_cluster_begins_no_second_one_without_its_fol
 #[ignore = "slow"]
 fn a_node_that_waits_forgets_the_answer_of_a_peer_that_has_gone() {
     let mut nodes = Nodes::new("one-round", "raft", 3, "");
-    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
     for id in [1, 2] {
         nodes.spawn(id, "");
     }

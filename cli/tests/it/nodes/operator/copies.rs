@@ -18,7 +18,7 @@ use crate::copy;
 #[test]
 #[ignore = "slow"]
 fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
-    let mut nodes = Nodes::new("sessions", "raft", 3, "");
+    let mut nodes = Nodes::hasty("sessions", "raft", 3, "");
     nodes.start(&[1, 2, 3], "");
     nodes.put("first", "x");
     // The routes of n1 end at a socket that never answers, so no peer can refuse it. Clients ask it first for
@@ -45,7 +45,7 @@ fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
 #[test]
 #[ignore = "slow"]
 fn a_restored_copy_is_refused_also_by_peers_that_have_restarted() {
-    let mut nodes = Nodes::new("restored", "raft", 3, "");
+    let mut nodes = Nodes::hasty("restored", "raft", 3, "");
     nodes.start(&[1, 2, 3], "");
     nodes.put("colour", "blue");
     nodes.kill(&[1]);
@@ -100,7 +100,7 @@ fn a_copy_of_a_running_node_is_refused() {
 #[test]
 #[ignore = "slow"]
 fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
-    let mut nodes = Nodes::new("probe", "raft", 3, "");
+    let mut nodes = Nodes::hasty("probe", "raft", 3, "");
     nodes.start(&[1, 2], "");
     nodes.wait_until_admitted(1);
     nodes.kill(&[1]);
@@ -121,7 +121,7 @@ fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
 #[test]
 #[ignore = "slow"]
 fn a_refusal_outlives_the_peer_until_the_operator_lifts_it() {
-    let mut nodes = Nodes::new("refusal", "raft", 2, "");
+    let mut nodes = Nodes::hasty("refusal", "raft", 2, "");
     nodes.start(&[1, 2], "");
     nodes.wait_until_admitted(1);
     nodes.lose_folder(1);

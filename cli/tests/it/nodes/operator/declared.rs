@@ -23,7 +23,7 @@ fn each_algorithm_says_of_every_setting_whether_it_may_change() {
 #[test]
 #[ignore = "slow"]
 fn a_fixed_setting_must_be_that_of_the_data_folder_and_of_the_peers() {
-    let mut nodes = Nodes::new("fixed", "abd", 3, "");
+    let mut nodes = Nodes::hasty("fixed", "abd", 3, "");
     nodes.start(&[1], "");
     nodes.configure(3, "read_quorum = 1\nwrite_quorum = 3");
     has(&nodes.is_refused(2, ""), "`read_quorum` must be the same on all nodes: n1 has 2, and n2 has 1");
@@ -47,7 +47,7 @@ impl Nodes {
 #[test]
 #[ignore = "slow"]
 fn pbft_and_spanner_are_not_ready_without_a_quorum() {
-    let mut pbft = Nodes::new("pbft-quorum", "pbft", 5, "");
+    let mut pbft = Nodes::hasty("pbft-quorum", "pbft", 5, "");
     pbft.write_edited_config("cluster.toml", "name =", "algorithm = \"pbft\"\nname =");
     pbft.prints("certs");
     pbft.start(&[1, 2, 5], "");
@@ -58,7 +58,7 @@ fn pbft_and_spanner_are_not_ready_without_a_quorum() {
     assert_eq!([&status["nodes"][4]["role"], &status["nodes"][4]["details"]["primary"]], ["gateway", "n1"]);
     drop(pbft);
 
-    let mut spanner = Nodes::new("spanner-quorum", "spanner", 4, "replicas = 3");
+    let mut spanner = Nodes::hasty("spanner-quorum", "spanner", 4, "replicas = 3");
     spanner.start(&[1, 4], "");
     spanner.shows(1, "is not ready: it reaches 1 members of its group, and needs 2");
     spanner.start(&[2], "");
@@ -110,10 +110,24 @@ fn the_master_of_a_chain_keeps_to_the_store_limit() {
     until(put, || put().contains("could take it past 2048"));
 }
 
+/// The tail n3 does not reach the head n1, so neither can answer the calls that it has to pass on.
+#[test]
+#[ignore = "slow"]
+fn the_ends_of_a_chain_are_not_ready_without_each_other() {
+    let mut nodes = Nodes::new("ends", "chain", 4, "detection_interval = \"90s\"");
+    nodes.route(3, 1, nodes.port + 4);
+    nodes.start(&[1, 2, 3, 4], "");
+    nodes.wait_until_ready(&[2, 4]);
+    nodes.succeeds("kv put stock new --node 2");
+    for id in [1, 3] {
+        nodes.shows(id, "is not ready: it reaches 1 ends of the chain");
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_chain_refuses_another_least() {
-    let mut nodes = Nodes::new("least", "chain", 3, "least = 1");
+    let mut nodes = Nodes::hasty("least", "chain", 3, "least = 1");
     nodes.start(&[3], "");
     nodes.kill(&[3]);
     nodes.configure(3, "least = 2");
@@ -123,7 +137,7 @@ fn a_chain_refuses_another_least() {
 #[test]
 #[ignore = "slow"]
 fn a_transaction_gets_no_coordinator_that_is_down() {
-    let mut nodes = Nodes::new("bystander", "2pc", 3, "");
+    let mut nodes = Nodes::hasty("bystander", "2pc", 3, "");
     nodes.start(&[1, 2], "");
     nodes.says(1, "n3 at");
     nodes.shows(1, "yes");

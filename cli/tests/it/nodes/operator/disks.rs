@@ -157,7 +157,7 @@ fn a_disk_that_the_master_has_not_accepted_does_not_shut_out_the_only_good_folde
 #[test]
 #[ignore = "slow"]
 fn an_empty_node_that_boots_before_its_peers_is_not_bound_by_a_guess() {
-    let mut nodes = Nodes::new("no-guess", "raft", 1, "");
+    let mut nodes = Nodes::hasty("no-guess", "raft", 1, "");
     nodes.start(&[1], "");
     nodes.configure(3, "");
     nodes.start(&[2, 3], "--join");

@@ -14,7 +14,7 @@ impl Nodes {
     }
 }
 
-pub(super) fn a_snapshot_erases_deleted_values(nodes: Nodes) {
+pub(super) fn deleted_values_are_erased(nodes: Nodes) {
     const CARD: &str = "4000-1234-5678";
     let is_on_disk = |id: u16| {
         let files = fs::read_dir(nodes.path(&format!("n{id}"))).expect("it is there").flatten();
@@ -22,16 +22,19 @@ pub(super) fn a_snapshot_erases_deleted_values(nodes: Nodes) {
         contents.any(|bytes| String::from_utf8_lossy(&bytes).contains(CARD))
     };
     nodes.put("card", CARD);
+    nodes.put("stock", CARD);
     until(|| "a node lacks the value".into(), || (1..=3).all(is_on_disk));
 
     nodes.call(&Operation::Delete { key: "card".into() });
     nodes.put("stock", "new");
+    nodes.prints("admin backup nightly --timeout 60s");
+    let backup = fs::read(nodes.path("nightly")).expect("it is there");
+    assert!(!String::from_utf8_lossy(&backup).contains(CARD));
+
     for id in 1..=3 {
         // A follower may not know yet that the deletion is committed.
-        let is_erased = || {
-            nodes.prints(&format!("admin snapshot {id}"));
-            !is_on_disk(id)
-        };
+        let is_erased =
+            || synod(&nodes.folder, &format!("admin snapshot {id}")).status.success() && !is_on_disk(id);
         until(|| format!("n{id} keeps the value"), is_erased);
     }
 }

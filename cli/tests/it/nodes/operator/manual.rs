@@ -68,7 +68,7 @@ fn the_steps_of_the_manual_work_with_tls() {
 #[test]
 #[ignore = "slow"]
 fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
-    let mut nodes = Nodes::new("live-majority", "raft", 3, LONG_ELECTION_TIMEOUT);
+    let mut nodes = Nodes::hasty("live-majority", "raft", 3, LONG_ELECTION_TIMEOUT);
     nodes.start(&[1, 2], "");
     nodes.put("colour", "blue");
     let as_json = r#"call {"change_members":{"voters":[1,3],"learners":[]}}"#;
@@ -92,6 +92,6 @@ fn a_local_cluster_keeps_its_store_limit_when_an_option_rewrites_the_config() {
     let nodes = Nodes::new("keeps-limit", "raft", 1, "");
     nodes.write_edited_config("cluster.toml", "name =", "store_limit = \"1MiB\"\nname =");
     synod(&nodes.folder, &format!("cluster raft --dir . --port {} --for 0s", nodes.port));
-    let file = synod_runtime::ConfigFile::read(&nodes.path("cluster.toml")).expect("it is a config");
-    assert_eq!((file.begin_with_all, file.store_limit), (true, Some(1 << 20)));
+    let config = synod_runtime::Config::read(&nodes.path("cluster.toml")).expect("it is a config");
+    assert_eq!(config.store_limit, Some(1 << 20));
 }

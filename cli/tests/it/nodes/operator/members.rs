@@ -87,7 +87,7 @@ fn a_learner_that_gets_an_address_stays_a_learner() {
 #[test]
 #[ignore = "slow"]
 fn a_member_that_missed_a_change_votes_for_the_new_node() {
-    let mut nodes = Nodes::new("missed-change", "raft", 3, LONG_ELECTION_TIMEOUT);
+    let mut nodes = Nodes::hasty("missed-change", "raft", 3, LONG_ELECTION_TIMEOUT);
     nodes.start(&[1, 2], "");
     nodes.put("colour", "blue");
     nodes.join(4);
@@ -129,7 +129,7 @@ fn a_pending_change_is_shown_and_cancelled_and_a_wrong_address_is_refused() {
 #[test]
 #[ignore = "slow"]
 fn a_snapshot_leaves_no_deleted_value_on_the_disk_although_a_follower_is_down() {
-    let mut nodes = Nodes::new("forget", "raft", 3, LONG_ELECTION_TIMEOUT);
+    let mut nodes = Nodes::hasty("forget", "raft", 3, LONG_ELECTION_TIMEOUT);
     nodes.start(&[1, 2], "");
     nodes.put("secret", "forget me");
     nodes.succeeds("kv delete secret");
@@ -147,5 +147,5 @@ fn a_snapshot_leaves_no_deleted_value_on_the_disk_although_a_follower_is_down() 
     nodes.put("secret", "forget me");
     nodes.kill(&[1, 2]);
     nodes.start(&[1], "");
-    has(&stderr(&synod(&nodes.folder, "admin snapshot 1")), "so they stay");
+    has(&nodes.fails("admin snapshot 1", 1), "so they stay");
 }

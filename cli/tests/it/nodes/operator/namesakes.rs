@@ -7,7 +7,7 @@ use crate::{stderr, synod};
 #[test]
 #[ignore = "slow"]
 fn a_cluster_that_empty_nodes_have_begun_replaces_no_backup_and_warns_its_clients() {
-    let mut nodes = Nodes::new("second-cluster", "raft", 3, "");
+    let mut nodes = Nodes::hasty("second-cluster", "raft", 3, "");
     nodes.start(&[1, 2, 3], "");
     nodes.put("stock", "old");
     nodes.wait_until_ready(&[1, 2, 3]);

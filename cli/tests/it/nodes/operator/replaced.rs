@@ -16,7 +16,7 @@ impl Nodes {
             peers.iter().map(|peer| format!("{}data = 'elsewhere-{peer}'\n", node(*peer, *peer))).collect();
         let settings = if self.algorithm == "raft" { LONG_ELECTION_TIMEOUT } else { "" };
         let text = format!(
-            "name = '{}'\n{peers}{}data = 'n{machine}'\n[settings]\n{settings}",
+            "name = '{}'\nbegin_with_all = false\n{peers}{}data = 'n{machine}'\n[settings]\n{settings}",
             self.name,
             node(id, machine)
         );
@@ -147,6 +147,7 @@ fn two_empty_folders_that_have_met_are_no_cluster_and_can_rejoin() {
     let mut nodes = Nodes::of_raft("two-empty", 5);
     nodes.kill(&[1, 2, 3]);
     [4, 5].into_iter().for_each(|id| nodes.lose_folder(id));
+    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = false\nname =");
     nodes.start(&[4, 5], "");
     [4, 5].into_iter().for_each(|id| nodes.wait_until_admitted(id));
     nodes.start(&[1, 2, 3], "");
@@ -160,7 +161,7 @@ fn two_empty_folders_that_have_met_are_no_cluster_and_can_rejoin() {
 #[test]
 #[ignore = "slow"]
 fn an_added_node_without_its_folder_does_not_replace_itself_while_its_peers_are_down() {
-    let mut nodes = Nodes::new("unmounted", "raft", 2, "members = [1]\nspares = [2]");
+    let mut nodes = Nodes::hasty("unmounted", "raft", 2, "members = [1]\nspares = [2]");
     nodes.start(&[1, 2], "");
     nodes.change_members("add 2 --learner");
     nodes.says(2, "n2 is ready");

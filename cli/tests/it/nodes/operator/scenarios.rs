@@ -10,12 +10,12 @@ use super::{
     Nodes,
     guards::{
         a_link_works_one_way, a_refused_start_changes_no_file, a_restarted_leader_does_not_claim_its_term,
-        a_snapshot_erases_deleted_values, an_old_copy_is_refused_at_every_boot,
+        an_old_copy_is_refused_at_every_boot, deleted_values_are_erased,
     },
     has,
     slow_links::{catch_up_on_a_slow_link, large_puts_on_slow_links, one_key_is_overwritten},
 };
-use crate::{stderr, stdout, synod};
+use crate::{stderr, synod};
 
 macro_rules! table {
     ($($scenario:ident),*) => {$(
@@ -34,7 +34,7 @@ macro_rules! table {
 
 table!(boot_in_any_order, missing_volume, large_state, change_of_members, backup_and_restore);
 table!(large_puts_on_slow_links, catch_up_on_a_slow_link, one_key_is_overwritten);
-table!(a_snapshot_erases_deleted_values, an_old_copy_is_refused_at_every_boot, a_link_works_one_way);
+table!(deleted_values_are_erased, an_old_copy_is_refused_at_every_boot, a_link_works_one_way);
 table!(a_restarted_leader_does_not_claim_its_term, a_refused_start_changes_no_file);
 
 impl Nodes {
@@ -63,7 +63,6 @@ impl Nodes {
             _ => format!("election_timeout = \"{election}\""),
         };
         self.configure(self.all().len() as u16, &settings);
-        self.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
     }
 
     /// Sends what one node says to another to this port instead.
@@ -174,6 +173,12 @@ fn change_of_members(mut nodes: Nodes) {
     } else {
         let slip = || stderr(&synod(&nodes.folder, "admin members 1,3"));
         super::until(slip, || slip().contains("no live majority"));
+        let refused = match nodes.algorithm {
+            "raft" => r#"{"transfer_leadership":9}"#,
+            _ => r#"{"Reconfigure":{"members":[1,2],"quorums":{"phase_1":1,"phase_2":1}}}"#,
+        };
+        let call = || synod(&nodes.folder, &format!("call {refused}"));
+        super::until(|| stderr(&call()), || stderr(&call()).contains("error: the call was refused"));
         start_a_fourth_node(&mut nodes);
         nodes.change_members("1,2,4");
     }
@@ -201,25 +206,14 @@ fn start_a_fourth_node(nodes: &mut Nodes) {
 
 /// n3 misses a write, and is the last node to run. Then the cluster is given up.
 fn backup_and_restore(mut nodes: Nodes) {
-    let all = nodes.all();
     nodes.prints("admin backup nightly --timeout 60s");
     nodes.kill(&[3]);
     nodes.put("stock", "new");
     nodes.kill(&[1, 2]);
     nodes.spawn_apart(&[3], "");
     nodes.shows(3, if nodes.is_chain() { "has not joined the chain" } else { "knows no leader" });
-    nodes.kill(&all);
-
-    let mut sources = "nightly".to_owned();
-    for id in all.iter().rev() {
-        fs::rename(nodes.path(&format!("n{id}")), nodes.path(&format!("old-{id}"))).expect("it is there");
-        sources += &format!(" old-{id}");
-    }
-    nodes.name += "-2";
-    nodes.configure_as_documented();
-    has(&stdout(&synod(&nodes.folder, &format!("admin restore {sources}"))), "is the newest");
-    nodes.boot_all();
-    nodes.assert_value("stock", "new");
+    let master = if nodes.is_chain() { " old-4" } else { "" };
+    has(&restore(&mut nodes, &format!("nightly{master} old-3 old-2 old-1")), "is the newest");
 
     has(&nodes.fails("admin backup nightly --timeout 60s", 2), "is a backup of another cluster");
     for _ in 0..2 {
@@ -228,4 +222,27 @@ fn backup_and_restore(mut nodes: Nodes) {
     fs::write(nodes.path("later"), "synod-backup 9\n").expect("the folder is writable");
     has(&nodes.fails("admin backup later --timeout 60s", 2), "may be a backup of another cluster");
     has(&nodes.fails("admin restore nightly second --check", 2), "belong to different clusters");
+
+    // The source may have gone on to far higher terms since its backup.
+    let term = |nodes: &Nodes| super::eventually("n1 has a term", || nodes.status_of(1)["term"].as_u64());
+    let before = term(&nodes);
+    restore(&mut nodes, "second");
+    assert!(term(&nodes) > before + 1_000_000);
+}
+
+/// Gives the cluster up, and boots one that is restored from these sources. The old folders become `old-N`.
+fn restore(nodes: &mut Nodes, sources: &str) -> String {
+    nodes.kill(&nodes.all());
+    for id in nodes.all() {
+        let old = nodes.path(&format!("old-{id}"));
+        let _ = fs::remove_dir_all(&old);
+        fs::rename(nodes.path(&format!("n{id}")), old).expect("it is there");
+    }
+    nodes.name += "-2";
+    nodes.configure_as_documented();
+
+    let printed = nodes.prints(&format!("admin restore {sources}"));
+    nodes.boot_all();
+    nodes.assert_value("stock", "new");
+    printed
 }
