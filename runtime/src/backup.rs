@@ -17,7 +17,7 @@ use std::{
 
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
-use synod_runtime_driver::{Salvage, private_file};
+use synod_runtime_driver::{Restorable, private_file};
 use synod_runtime_log::{Identity, Log, OsFolder, Owner, Replay};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::{Code, Status, Streaming};
@@ -56,23 +56,19 @@ impl Replay for DiscardRecords {
     }
 }
 
-/// The part of an algorithm in a backup.
-pub struct Plan {
-    /// A linearizable read, in JSON.
-    pub read: String,
-    /// Creates the reader of a node's log.
-    pub salvage: fn() -> Box<dyn Salvage>,
-    /// The backup has the first records of this node, in a cluster with these settings.
-    pub server: (NodeId, Json),
-}
-
-/// Writes a backup of a running cluster, and returns the node that it is from and its length. The file is
-/// either complete and verified, or unchanged.
+/// Writes a backup of a running cluster, and returns the node that it is from and its length. `settings` are
+/// those of [`Restorable::server`]. The file is either complete and verified, or unchanged.
 ///
 /// # Errors
 /// No node begins a backup within `time_limit`, the transfer breaks, or the file cannot be written or is
 /// another cluster's backup.
-pub fn take(config: &Config, plan: &Plan, path: &Path, time_limit: Duration) -> Result<(NodeId, u64), Error> {
+pub fn take(
+    config: &Config,
+    algorithm: &Restorable,
+    settings: &Json,
+    path: &Path,
+    time_limit: Duration,
+) -> Result<(NodeId, u64), Error> {
     if path.exists() && !archive::is_backup(path) {
         return Err(Error::Setup(format!(
             "{} exists, and is not a backup; name another file",
@@ -81,11 +77,16 @@ pub fn take(config: &Config, plan: &Plan, path: &Path, time_limit: Duration) -> 
     }
     let temp = TempFolder::beside(path)?;
     let (received, condensed) = (temp.0.join("received"), temp.0.join("backup"));
-    let id = crate::block_on::BlockingRuntime::new()?
-        .block_on(receive(config, &plan.read, &received, time_limit))?;
-    let backup = condense(&received, plan, &temp.0.join("data"), &condensed).map_err(|error| {
-        Error::Machine(format!("the backup from {id} failed verification, and is discarded: {error}"))
-    })?;
+    let id = crate::block_on::BlockingRuntime::new()?.block_on(receive(
+        config,
+        &(algorithm.read)(),
+        &received,
+        time_limit,
+    ))?;
+    let backup =
+        condense(&received, algorithm, settings, &temp.0.join("data"), &condensed).map_err(|error| {
+            Error::Machine(format!("the backup from {id} failed verification, and is discarded: {error}"))
+        })?;
 
     check_replaceable(path, &backup)?;
     replace(&condensed, path).map(|bytes| (id, bytes)).map_err(Error::file(path))
@@ -107,16 +108,21 @@ async fn receive(config: &Config, read: &str, path: &Path, time_limit: Duration)
 
 /// Writes a backup with only the present data, and reads it back. The received log also has deleted and
 /// overwritten values, and the outputs in its sessions.
-fn condense(received: &Path, plan: &Plan, folder: &Path, path: &Path) -> Result<Source, Error> {
+fn condense(
+    received: &Path,
+    algorithm: &Restorable,
+    settings: &Json,
+    folder: &Path,
+    path: &Path,
+) -> Result<Source, Error> {
     let source = Source::open(received)?;
-    let (data, recency) = source.salvage((plan.salvage)())?;
+    let (data, recency) = source.salvage((algorithm.salvage)())?;
 
-    let Identity { cluster, algorithm, node, disk, .. } = source.identity;
-    let owner = Owner { cluster, algorithm, node, replaced_disk: Some(disk) };
+    let Identity { cluster, algorithm: name, node, disk, .. } = source.identity;
+    let owner = Owner { cluster, algorithm: name, node, replaced_disk: Some(disk) };
     let files = Arc::new(OsFolder::open(folder).map_err(Error::file(folder))?);
     let log = Log::open(files, &owner, SEGMENT_BYTES, &mut DiscardRecords)?.log;
-    let (server, settings) = &plan.server;
-    seed(log, &data, settings, *server, data.term)?;
+    seed(log, &data, settings, algorithm.server, data.term)?;
     drop(data.seed);
 
     let mut manifest = source.manifest;
@@ -132,7 +138,7 @@ fn condense(received: &Path, plan: &Plan, folder: &Path, path: &Path) -> Result<
     write().map_err(Error::file(path))?;
 
     let backup = Source::open(path)?;
-    if backup.salvage((plan.salvage)())?.0.keys != data.keys {
+    if backup.salvage((algorithm.salvage)())?.0.keys != data.keys {
         return Err(Error::Machine("it does not read back with all its keys".into()));
     }
     Ok(backup)

@@ -8,7 +8,6 @@
 //! A request addresses a key by its text, its *name*, or *by number*. The store maps each name to a number.
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
-use synod_protocol::NodeId;
 use tonic::Status;
 
 use crate::error_reason::Reason;
@@ -25,7 +24,6 @@ pub(crate) enum Request<'a> {
     Append { key: u64, text: &'a str },
     Delete { key: u64 },
     Cas { key: u64, from: &'a str, to: &'a str },
-    ChangeMembers { voters: &'a [NodeId], learners: &'a [NodeId] },
     CancelMembersChange,
     CompactLog(u64),
     TransferLeadership(u32),

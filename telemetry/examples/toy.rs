@@ -34,7 +34,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     steps.iter().try_for_each(|step| trace.step(step))?;
     trace.finish()?;
 
-    let spans = build_spans(&header, &steps, toy::ToyNarrator::default())?;
+    let spans = build_spans(&header, &steps, Box::<toy::ToyNarrator>::default())?;
     otlp_json::write(file("trace.otlp.jsonl")?, &spans)?;
     jaeger_json::write(file("trace.jaeger.json")?, &spans)?;
     println!("{} steps, {} spans in {} traces", steps.len(), spans.count(), spans.traces.len());

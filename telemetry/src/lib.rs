@@ -18,7 +18,7 @@
 //! fn export<N: Node>(steps: &[Step<'static, N>], narrator: impl Narrator<N>) -> Result<(), Box<dyn Error>> {
 //!     let (seed, nodes) = (7, 5);
 //!     let header = Header::new("raft", seed, nodes, serde_json::json!({}));
-//!     let spans = build_spans(&header, steps, narrator)?;
+//!     let spans = build_spans(&header, steps, Box::new(narrator))?;
 //!
 //!     // Jaeger's UI opens this file without a backend.
 //!     jaeger_json::write(File::create("trace.jaeger.json")?, &spans)?;
@@ -61,8 +61,6 @@
 //! | `tls` | `https` endpoints, with the TLS library of the operating system |
 //! | `real` | the module `real`: spans of a real node, with W3C trace context |
 //! | `nodes` | `real` and `grpc`, and the export of a real node's spans and metrics |
-//!
-//! The crate exports no logs. Recorded runs have no metrics and no sampling.
 #![warn(missing_docs)]
 pub mod trace_file;
 

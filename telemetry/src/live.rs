@@ -170,22 +170,6 @@ impl Exporter {
         Exporter::to(&Target::new(endpoint)?)
     }
 
-    /// Validates an endpoint without connecting, so that a caller can fail before a long run.
-    ///
-    /// # Errors
-    /// [`ExportError::BadEndpoint`].
-    pub fn check(endpoint: &str) -> Result<(), ExportError> {
-        Target::new(endpoint).map(drop)
-    }
-
-    /// Connects with these timeouts.
-    ///
-    /// # Errors
-    /// The same as for [`Exporter::connect`].
-    pub fn connect_within(endpoint: &str, timeouts: Timeouts) -> Result<Exporter, ExportError> {
-        Exporter::to(&Target { patience: timeouts, ..Target::new(endpoint)? })
-    }
-
     /// Connects to a collector with all settings of a [`Target`].
     ///
     /// # Errors

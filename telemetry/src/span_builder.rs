@@ -7,7 +7,7 @@
 //! The algorithm's [`Narrator`] assigns each step to the trace of one activity, such as a call or an
 //! election. Each span belongs to the OpenTelemetry service of its `RootOwner`: a node, the clients or the
 //! network.
-use std::{collections::BTreeMap, marker::PhantomData};
+use std::collections::BTreeMap;
 
 use synod_protocol::{
     Input, Message as _, Node, NodeId, PacketId, Place, Step, StepKind, Time, fault::FaultEvent,
@@ -41,7 +41,7 @@ pub(crate) use packets::loss_name;
 pub fn build_spans<'s, N: Node>(
     header: &Header,
     steps: impl IntoIterator<Item = &'s Step<'static, N>>,
-    narrator: impl Narrator<N>,
+    narrator: Box<dyn Narrator<N> + '_>,
 ) -> Result<Spans, BuildSpansError> {
     let mut builder = SpanBuilder::new(header, narrator);
     for step in steps {
@@ -92,10 +92,9 @@ pub enum BuildSpansError {
 }
 
 /// Turns a run into spans step by step, for steps that come from a file.
-#[derive(Debug)]
-pub struct SpanBuilder<N, R> {
+pub struct SpanBuilder<'n, N> {
     header: Header,
-    narrator: R,
+    narrator: Box<dyn Narrator<N> + 'n>,
     traces: OpenTraces,
     /// The number of the current step.
     number: u64,
@@ -112,12 +111,11 @@ pub struct SpanBuilder<N, R> {
     resumed_at_step: Option<u64>,
     /// Whether the previous step was left out, and so got no span.
     is_skipping: bool,
-    node: PhantomData<fn() -> N>,
 }
 
-impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
+impl<'n, N: Node> SpanBuilder<'n, N> {
     /// Starts before the first step of a run. The header determines the ids of all traces and spans.
-    pub fn new(header: &Header, narrator: R) -> Self {
+    pub fn new(header: &Header, narrator: Box<dyn Narrator<N> + 'n>) -> Self {
         SpanBuilder {
             header: header.clone(),
             narrator,
@@ -130,7 +128,6 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             summary_input: SummaryInput::default(),
             resumed_at_step: None,
             is_skipping: false,
-            node: PhantomData,
         }
     }
 
@@ -209,7 +206,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
 
     /// Passes on a step, with or without a span, to the summaries that are built from all steps.
     fn record_for_summaries(&mut self, step: &Step<'_, N>, narration: Narration) {
-        self.summary_input.elections.record(step, step.what.fault_event(), &self.narrator, narration);
+        self.summary_input.elections.record(step, step.what.fault_event(), &*self.narrator, narration);
         self.narrator.watch_run(step, !self.is_skipping);
     }
 

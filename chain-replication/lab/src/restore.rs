@@ -9,7 +9,7 @@ use synod_lab_core::restore::{
     puts::{self, Batch, CLIENT},
 };
 use synod_protocol::{Algorithm, Caller, Durable, NodeId, Replicated, Shared, StateMachine, Time};
-use synod_runtime_driver::{Recency, Salvage, SalvagedData, salvage};
+use synod_runtime_driver::{Recency, SalvagedData, salvage};
 
 use crate::{
     chain::{Chain, ChainNode},
@@ -18,12 +18,11 @@ use crate::{
 };
 
 /// CRAQ has the same log.
-pub(crate) const CHAIN: Restorable =
-    Restorable { read: puts::read_request_json::<Command>, salvage: reader, server: NodeId(1) };
-
-fn reader() -> Box<dyn Salvage> {
-    salvage::<ChainNode>(Chain::config(2), read_chain, recency)
-}
+pub(crate) const CHAIN: Restorable = Restorable {
+    read: puts::read_request_json::<Command>,
+    salvage: || salvage::<ChainNode>(Chain::config(2), read_chain, recency),
+    server: NodeId(1),
+};
 
 /// The name of each restored server's disk. The master numbers a server's disks from 1 to detect a
 /// replacement, and stores that number as a `Time`.

@@ -9,19 +9,22 @@ use synod_lab_core::restore::{Restorable, puts};
 use synod_protocol::{Algorithm, NodeId};
 use synod_raft::Term;
 use synod_raft_lab::restore as raft;
-use synod_runtime_driver::{Salvage, SalvagedData, salvage};
+use synod_runtime_driver::{SalvagedData, salvage};
 
 use crate::{
     chain_raft::{self, ChainRaft, ChainRaftNode, Disk},
     subject::node_config_from_json,
 };
 
-pub(crate) const CHAIN_RAFT: Restorable =
-    Restorable { read: puts::read_request_json::<Command>, salvage: reader, server: NodeId(2) };
-
-fn reader() -> Box<dyn Salvage> {
-    salvage::<ChainRaftNode>(ChainRaft::config(2), read_chain_raft, |disk, node| recency(&disk.chain, node))
-}
+pub(crate) const CHAIN_RAFT: Restorable = Restorable {
+    read: puts::read_request_json::<Command>,
+    salvage: || {
+        salvage::<ChainRaftNode>(ChainRaft::config(2), read_chain_raft, |disk, node| {
+            recency(&disk.chain, node)
+        })
+    },
+    server: NodeId(2),
+};
 
 /// Reads the store of a server, and refuses a master.
 pub fn read_chain_raft(disk: Disk) -> Result<SalvagedData, String> {

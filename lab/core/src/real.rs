@@ -163,8 +163,7 @@ fn for_spans(parent: Option<Context>) -> (Option<spans::Context>, Option<spans::
 impl<N: Node> Tracer<N> for SpanTracer<N> {
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
         let (parent, headers) = for_spans(parent);
-        let (spans::Context { trace, span, is_sampled }, headers) =
-            self.0.step_with(step, parent, headers)?;
+        let (spans::Context { trace, span, is_sampled }, headers) = self.0.step(step, parent, headers)?;
         let context = Context { trace, span, is_sampled };
         if let Some(spans::Headers { tracestate, baggage, note }) = headers {
             context.set_headers(Headers { tracestate, baggage, note });

@@ -11,7 +11,7 @@ use serde_json::Value;
 use synod_protocol::{Node, Nodes, Observer, Step, Time, Violation, fault::FaultEvent};
 use synod_simulator::{Config, ConfigError};
 use synod_telemetry::{
-    BuildSpansError, Narrator, SpanBuilder, Spans,
+    BuildSpansError, SpanBuilder, Spans,
     trace_file::{Header, TraceFileError, Writer},
 };
 use thiserror::Error;
@@ -155,7 +155,7 @@ impl Write for BoundedBuffer {
 struct Recorder<'a, N: Node> {
     writer: Writer<&'a mut dyn Write>,
     /// Builds the spans, if they are wanted. The algorithm's `Narrator` supplies their names.
-    span_builder: Option<SpanBuilder<N, Box<dyn Narrator<N>>>>,
+    span_builder: Option<SpanBuilder<'static, N>>,
     /// Selects the steps to keep, within a budget from which `wrote` deducts their bytes. With `None`, every
     /// step is kept.
     excerpt: Option<Excerpt>,

@@ -171,7 +171,7 @@ pub(crate) fn write(
     let is_above_timeline = false;
     let film = film.with_chart(String::from_utf8_lossy(&svg).into(), is_above_timeline);
     create(folder, film_file, &|mut out| film.write(&mut out).map(drop))?;
-    let mut builder = SpanBuilder::new(&header, SpanNames(&trace.names));
+    let mut builder = SpanBuilder::new(&header, Box::new(SpanNames(&trace.names)));
     let (focus_step, max_steps_before) = (0, 0);
     let first_steps = trace.excerpt(STEPS_IN_SPANS, focus_step, max_steps_before);
     for step in &trace.steps[first_steps] {

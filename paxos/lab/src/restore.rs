@@ -12,7 +12,7 @@ use synod_paxos::{
     multi::{self, Acceptor, Config, Record, Schedule, Slot, Snapshot, Timer, Value},
 };
 use synod_protocol::{Algorithm, Effect, Effects, Input, NodeId, Replicated, Shared, StateMachine, Time};
-use synod_runtime_driver::{FirstRecords, Recency, Salvage, SalvagedData, salvage};
+use synod_runtime_driver::{FirstRecords, Recency, SalvagedData, salvage};
 
 use crate::{
     machine::{self, Workload},
@@ -24,12 +24,11 @@ use synod_lab_core::restore::{
     puts::{self, Batch, CLIENT},
 };
 
-pub(crate) const MULTI_PAXOS: Restorable =
-    Restorable { read: puts::read_request_json::<Request>, salvage: reader, server: NodeId(1) };
-
-fn reader() -> Box<dyn Salvage> {
-    salvage::<MultiPaxosNode>(MultiPaxos::config(1), read, recency)
-}
+pub(crate) const MULTI_PAXOS: Restorable = Restorable {
+    read: puts::read_request_json::<Request>,
+    salvage: || salvage::<MultiPaxosNode>(MultiPaxos::config(1), read, recency),
+    server: NodeId(1),
+};
 
 fn read(acceptor: Acceptor<Store>) -> Result<SalvagedData, String> {
     let round = acceptor.promised.round;

@@ -7,7 +7,7 @@ use synod_raft::{
     Body, Entry, Index, Payload, Persistent, RaftMessage, Record, Request, Server, Settings, Snapshot, Term,
     Timer,
 };
-use synod_runtime_driver::{FirstRecords, Recency, Salvage, SalvagedData, salvage};
+use synod_runtime_driver::{FirstRecords, Recency, SalvagedData, salvage};
 
 use crate::{
     machine::{self, Workload},
@@ -19,12 +19,11 @@ use synod_lab_core::restore::{
     puts::{self, Batch, CLIENT},
 };
 
-pub(crate) const RAFT: Restorable =
-    Restorable { read: puts::read_request_json::<Request<Command>>, salvage: reader, server: NodeId(1) };
-
-fn reader() -> Box<dyn Salvage> {
-    salvage::<FullNode>(FullRaft::config(1), read, recency)
-}
+pub(crate) const RAFT: Restorable = Restorable {
+    read: puts::read_request_json::<Request<Command>>,
+    salvage: || salvage::<FullNode>(FullRaft::config(1), read, recency),
+    server: NodeId(1),
+};
 
 fn read(durable: Persistent<Command>) -> Result<SalvagedData, String> {
     let term = durable.current_term.0;

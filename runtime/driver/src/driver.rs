@@ -12,7 +12,7 @@ use synod_protocol::{
 use synod_runtime_log::frame;
 
 use crate::{
-    Boot, Context, DecodedRequest, Encode, EncodeParts, Machine, Parcel, ReplicaMachine, Status, Wire,
+    Boot, Context, DecodedRequest, EncodeParts, Machine, Parcel, ReplicaMachine, Status, Wire,
     fragments::{self, DueParcel, Fragments, KeepAlive},
     hosted::{AnyAnswer, AnyMessage, BootInputs, DriverStep, Effects, Hosted, Input, StepLog},
     packet,
@@ -306,20 +306,21 @@ impl Driver {
             let _ = wire.send(to, parcel);
         }
     }
+}
 
-    /// `disk` is that of the sender, if the transport knows it.
-    fn receive(
+impl Machine for Driver {
+    fn deliver(
         &mut self,
         now: Time,
         from: NodeId,
-        disk: Option<DiskId>,
+        disk: DiskId,
         parcel: &Parcel,
         wire: &mut dyn Wire,
     ) -> Result<(), String> {
         self.steps.now = now;
         if fragments::KINDS.contains(&&*parcel.kind) {
             let whole = self.fragments.receive(now, from, parcel)?;
-            return whole.map_or(Ok(()), |whole| self.receive(now, from, disk, &whole, wire));
+            return whole.map_or(Ok(()), |whole| self.deliver(now, from, disk, &whole, wire));
         }
 
         let packet = packet(from, parcel.life, parcel.sequence);
@@ -339,34 +340,12 @@ impl Driver {
 
         // The node fences off a sender that runs on another disk than the cluster has admitted for it, such
         // as one that was replaced.
-        if disk.is_some_and(|disk| self.node.fences(from, disk, &*message)) {
+        if self.node.fences(from, disk, &*message) {
             self.emit_dropped(packet, Loss::Lost);
         } else {
             self.handle(Input::Message(packet, from, message), parcel.context, wire);
         }
         Ok(())
-    }
-}
-
-impl Machine for Driver {
-    fn deliver(
-        &mut self,
-        now: Time,
-        from: NodeId,
-        parcel: &Parcel,
-        wire: &mut dyn Wire,
-    ) -> Result<(), String> {
-        self.receive(now, from, None, parcel, wire)
-    }
-
-    fn deliver_from_disk(
-        &mut self,
-        now: Time,
-        (from, disk): (NodeId, DiskId),
-        parcel: &Parcel,
-        wire: &mut dyn Wire,
-    ) -> Result<(), String> {
-        self.receive(now, from, Some(disk), parcel, wire)
     }
 
     fn request(
@@ -458,12 +437,8 @@ impl Machine for Driver {
         Ok((std::mem::take(&mut self.effects.frames), self.effects.written))
     }
 
-    fn snapshot(&self) -> Encode {
+    fn snapshot(&self) -> EncodeParts {
         self.node.snapshot()
-    }
-
-    fn snapshot_in_parts(&self) -> EncodeParts {
-        self.node.snapshot_in_parts()
     }
 
     fn status(&self) -> Status {

@@ -13,7 +13,7 @@ use synod_protocol::{
 use synod_runtime_log::codec;
 
 use crate::{
-    Context, Encode, EncodeParts, Recorder, ReplicaMachine, Tracer,
+    Context, EncodeParts, Recorder, ReplicaMachine, Tracer,
     encoding::Encoding,
     setup::{Replaying, Setup},
     snapshot_worker::SnapshotWorker,
@@ -69,8 +69,7 @@ pub(crate) trait Hosted {
     /// Returns the node's view, the summary of its state that traces show, as JSON.
     fn view(&self) -> serde_json::Result<Vec<u8>>;
     /// Returns a function that encodes the durable state.
-    fn snapshot(&self) -> Encode;
-    fn snapshot_in_parts(&self) -> EncodeParts;
+    fn snapshot(&self) -> EncodeParts;
 
     fn replica(&mut self) -> Option<&mut dyn ReplicaMachine>;
 }
@@ -499,11 +498,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         serde_json::to_vec(&self.node.view())
     }
 
-    fn snapshot(&self) -> Encode {
-        self.snapshot_worker.encode_whole::<E>()
-    }
-
-    fn snapshot_in_parts(&self) -> EncodeParts {
+    fn snapshot(&self) -> EncodeParts {
         self.snapshot_worker.encode_in_parts::<E>()
     }
 

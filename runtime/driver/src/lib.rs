@@ -8,7 +8,7 @@
 #![warn(missing_docs)]
 // This module is the type-erased interface between a node and its server.
 mod machine;
-pub use machine::{Boot, Context, Encode, Headers, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
+pub use machine::{Boot, Context, Headers, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
 
 mod replica;
 #[doc(hidden)]
@@ -30,10 +30,10 @@ pub use setup::Setup;
 mod recency;
 pub use recency::Recency;
 mod salvage;
-pub use salvage::{FirstRecords, Salvage, SalvagedData, Seed, salvage};
+pub use salvage::{FirstRecords, Restorable, Salvage, SalvagedData, Seed, salvage};
 
 // These modules record each node's steps from a boot to its end, and merge those recordings into one trace.
 mod recorder;
-pub use recorder::{Recorder, RecordingHeader, private_file, record_fault, record_fault_event};
+pub use recorder::{Recorder, RecordingHeader, private_file, record_fault};
 mod merge;
 pub use merge::{MergeError, Merged, merge};

@@ -21,70 +21,48 @@ pub use context::{Context, Headers};
 /// A node whose log is being read.
 pub trait Unbooted: Replay {
     /// Gives the node the keys with which it signs and verifies.
-    fn set_keys(&mut self, keys: Arc<dyn Keys>) {
-        let _ = keys;
-    }
+    fn set_keys(&mut self, keys: Arc<dyn Keys>);
 
     /// Sets the wall-clock time of the boot, in nanoseconds since 1970. The clock of a node with a
     /// [bound](Node::clock_bound) starts from there.
-    fn set_wall_clock(&mut self, at_boot: Time) {
-        let _ = at_boot;
-    }
+    fn set_wall_clock(&mut self, at_boot: Time);
 
     /// Sets the [nonce](DiskId::nonce) of the disk that the node boots from: a random number that tells two
     /// replacement disks apart.
-    #[doc(hidden)]
-    fn set_disk_nonce(&mut self, _nonce: u32) {}
+    fn set_disk_nonce(&mut self, nonce: u32);
 
     /// Returns the operations on the user's state machine, if the node replicates one. Such a node takes a
     /// host.
-    #[doc(hidden)]
-    fn machine_functions(&self) -> Option<MachineFunctions> {
-        None
-    }
+    fn machine_functions(&self) -> Option<MachineFunctions>;
 
-    #[doc(hidden)]
-    fn set_host(&mut self, _: Arc<dyn Host>) {}
+    /// Gives such a node its host.
+    fn set_host(&mut self, host: Arc<dyn Host>);
 
     /// Boots the node from what was replayed. Its clock reads zero, unless it starts from the wall clock.
     fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine>;
 
     /// Says whether the node asks for links like TCP, which real nodes do not provide.
-    fn needs_connections(&self) -> bool {
-        false
-    }
+    fn needs_connections(&self) -> bool;
 
     /// Says whether the node encodes the names of fields and variants, as all but the built-in algorithms do.
-    #[doc(hidden)]
-    fn has_names(&self) -> bool {
-        false
-    }
+    fn has_names(&self) -> bool;
 
     /// Returns a snapshot of the replayed state with field names, if the node encodes names and its log has
     /// data without them.
-    #[doc(hidden)]
-    fn converted(&self) -> Option<crate::Parts> {
-        None
-    }
+    fn converted(&self) -> Option<crate::Parts>;
 
     /// Returns [`Node::SHARES_SESSIONS`].
     fn shares_sessions(&self) -> bool;
 
-    #[doc(hidden)]
-    fn has_tracer(&self) -> bool {
-        false
-    }
+    /// Says whether the node makes spans.
+    fn has_tracer(&self) -> bool;
 
     /// Says which settings may change.
-    fn settings(&self) -> Settings {
-        Settings::default()
-    }
+    fn settings(&self) -> Settings;
 
     /// Returns how far the algorithm allows a clock to be from the true time: its [bound on
     /// clocks](Node::clock_bound).
-    fn clock_bound(&self) -> Option<Duration> {
-        None
-    }
+    fn clock_bound(&self) -> Option<Duration>;
 }
 
 /// The facts about one start of a node that [`Unbooted::boot`] needs.
@@ -104,12 +82,10 @@ pub struct Boot {
     pub recorder: Option<Recorder>,
 }
 
-/// Encodes a node's durable state. That may take long, so another thread can do it.
-pub type Encode = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
-
 /// A running node. `now` never decreases.
 pub trait Machine {
-    /// Delivers a peer's parcel to the node.
+    /// Delivers a peer's parcel. The node may [refuse](Node::fences) it because of its sender's disk, as when a
+    /// replaced machine has booted again.
     ///
     /// # Errors
     /// The payload is not a message of this algorithm. The node has not seen it.
@@ -117,24 +93,10 @@ pub trait Machine {
         &mut self,
         now: Time,
         from: NodeId,
+        disk: DiskId,
         parcel: &Parcel,
         wire: &mut dyn Wire,
     ) -> Result<(), String>;
-
-    /// Works like [`deliver`](Machine::deliver), but lets the node [refuse](Node::fences) the message because
-    /// of its sender's disk, as when a replaced machine has booted again.
-    ///
-    /// # Errors
-    /// The payload is not a message of this algorithm.
-    fn deliver_from_disk(
-        &mut self,
-        now: Time,
-        (from, _): (NodeId, DiskId),
-        parcel: &Parcel,
-        wire: &mut dyn Wire,
-    ) -> Result<(), String> {
-        self.deliver(now, from, parcel, wire)
-    }
 
     /// Delivers a client's request, in JSON, to the node.
     ///
@@ -150,25 +112,24 @@ pub trait Machine {
     ) -> Result<(), String>;
 
     /// Returns the node as a replica of a user's state machine, if it is one.
-    #[doc(hidden)]
-    fn replica(&mut self) -> Option<&mut dyn ReplicaMachine> {
-        None
-    }
+    fn replica(&mut self) -> Option<&mut dyn ReplicaMachine>;
 
     /// Delivers a request that the [`replica`](Machine::replica) has decoded.
-    #[doc(hidden)]
-    fn submit(&mut self, _: Time, _: Caller, _: DecodedRequest, _: Option<Context>, _: &mut dyn Wire) {}
+    fn submit(
+        &mut self,
+        now: Time,
+        caller: Caller,
+        request: DecodedRequest,
+        parent: Option<Context>,
+        wire: &mut dyn Wire,
+    );
 
     /// Has the next [`tick`](Machine::tick) compact the algorithm's log, if no request of its own does that.
-    #[doc(hidden)]
-    fn request_compaction(&mut self, _now: Time) {}
+    fn request_compaction(&mut self, now: Time);
 
     /// Passes the event of an RPC to the tracer, with the client's span. For a forwarded RPC, this returns
     /// the parent of the next node's span.
-    #[doc(hidden)]
-    fn trace_rpc(&mut self, _now: Time, _: RpcEvent, _parent: Option<Context>) -> Option<Context> {
-        None
-    }
+    fn trace_rpc(&mut self, now: Time, event: RpcEvent, parent: Option<Context>) -> Option<Context>;
 
     /// Reports that the first `records` records are durable, and sends the outputs that waited for them.
     fn synced(&mut self, now: Time, records: u64, wire: &mut dyn Wire);
@@ -188,22 +149,14 @@ pub trait Machine {
     fn flush(&mut self, now: Time) -> io::Result<(Vec<u8>, u64)>;
 
     /// Copies the durable state after all records so far.
-    fn snapshot(&self) -> Encode;
-
-    /// Works like [`snapshot`](Machine::snapshot), for a state that is too large to be encoded at once.
-    fn snapshot_in_parts(&self) -> crate::EncodeParts {
-        let encode = self.snapshot();
-        Box::new(move || Box::new(std::iter::once(encode())))
-    }
+    fn snapshot(&self) -> crate::EncodeParts;
 
     /// Returns the node's counters, and serialises its view.
     fn status(&self) -> Status;
 
     /// Returns the role, term, members and similar facts for probes and metrics, if the algorithm reports
     /// them.
-    fn report(&self) -> Option<Report> {
-        None
-    }
+    fn report(&self) -> Option<Report>;
 
     /// Returns how many outputs wait for the disk.
     fn waiting(&self) -> usize;
@@ -279,14 +232,11 @@ pub trait Tracer<N: Node> {
     /// to it.
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context>;
 
-    #[doc(hidden)]
-    fn trace_rpc(&mut self, _now: Time, _: RpcEvent, _parent: Option<Context>) -> Option<Context> {
-        None
-    }
+    /// Implements [`Machine::trace_rpc`].
+    fn trace_rpc(&mut self, now: Time, event: RpcEvent, parent: Option<Context>) -> Option<Context>;
 
     /// Gives the wall clock's reading at the node's time zero, before the first step.
-    #[doc(hidden)]
-    fn set_wall_clock(&mut self, _: Time) {}
+    fn set_wall_clock(&mut self, at_boot: Time);
 
     /// The server calls this at least ten times a second.
     fn flush(&mut self, now: Time);

@@ -85,16 +85,10 @@ impl Recorder {
 ///
 /// # Errors
 /// The folder cannot be written.
-pub fn record_fault(folder: &Path, what: &str) -> io::Result<()> {
-    append_fault(folder, json!({ "what": what }))
-}
-
-/// Does the same as [`record_fault`], and stores the event beside its text.
-///
-/// # Errors
-/// Fails if the folder cannot be written to.
-pub fn record_fault_event(folder: &Path, what: &str, event: &FaultEvent) -> io::Result<()> {
-    append_fault(folder, json!({ "what": what, "fault_event": event }))
+pub fn record_fault(folder: &Path, what: &str, event: &FaultEvent) -> io::Result<()> {
+    let line = json!({ "what": what, "fault_event": event, "at": nanos(SystemTime::now()) });
+    let mut file = OpenOptions::new().create(true).append(true).open(folder.join(FAULTS_FILE))?;
+    writeln!(file, "{line}")
 }
 
 /// Returns the options for writing a file that only its owner can read, because it has stored values or a key.
@@ -104,12 +98,6 @@ pub fn private_file() -> OpenOptions {
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     options.write(true);
     options
-}
-
-fn append_fault(folder: &Path, mut line: serde_json::Value) -> io::Result<()> {
-    line["at"] = nanos(SystemTime::now()).into();
-    let mut file = OpenOptions::new().create(true).append(true).open(folder.join(FAULTS_FILE))?;
-    writeln!(file, "{line}")
 }
 
 fn nanos(moment: SystemTime) -> u64 {

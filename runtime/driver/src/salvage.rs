@@ -7,6 +7,18 @@ use synod_runtime_log::{Replay, codec, frame};
 
 use crate::{Recency, Setup, encoding::Named, setup::Replaying};
 
+/// How the key–value store of an algorithm is backed up and restored.
+#[derive(Clone, Copy, Debug)]
+pub struct Restorable {
+    /// Makes a read of the store, in JSON. A node that has answered one has all acknowledged writes in its
+    /// log.
+    pub read: fn() -> String,
+    /// Creates the reader that recovers the store from a node's records.
+    pub salvage: fn() -> Box<dyn Salvage>,
+    /// This node holds the data in a cluster of two with the default settings. A backup has its first records.
+    pub server: NodeId,
+}
+
 /// A log that is being read for the data in it. No node boots from this log.
 pub trait Salvage: Replay {
     /// # Errors

@@ -28,11 +28,6 @@ pub struct Setup<N: Node> {
 }
 
 impl<N: Node> Setup<N> {
-    /// Hides the node's types.
-    pub fn unbooted(self) -> Box<dyn Unbooted> {
-        self.deployed(Deployment::new())
-    }
-
     /// Hides the node's types, and keeps what its algorithm declares for real nodes.
     pub fn deployed(self, deployment: Deployment<N>) -> Box<dyn Unbooted> {
         Box::new(self.replaying::<Named>(deployment))

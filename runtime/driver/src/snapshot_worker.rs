@@ -7,7 +7,7 @@ use std::{any::Any, iter, sync::mpsc, thread};
 
 use synod_protocol::{Data, Durable, Garbage};
 
-use crate::{Encode, encoding::Encoding};
+use crate::encoding::Encoding;
 
 /// The parts of a snapshot: a durable state, and the records that follow it. Each part is encoded when it is
 /// asked for.
@@ -101,12 +101,6 @@ impl<D: Durable> SnapshotWorker<D> {
             let mut copy = copy().ok_or("a record could not be applied")?;
             Ok(with_records_applied(std::mem::take(downcast::<D>(&mut copy)), &batch))
         }
-    }
-
-    /// Returns a closure that waits for the current state and encodes it in one piece.
-    pub(crate) fn encode_whole<E: Encoding>(&self) -> Encode {
-        let copy = self.copy();
-        Box::new(move || encoded::<_, E>(&copy()?))
     }
 
     pub(crate) fn encode_in_parts<E: Encoding>(&self) -> EncodeParts {

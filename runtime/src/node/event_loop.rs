@@ -393,7 +393,7 @@ impl EventLoop {
         self.disk.write(frames, records);
         self.publish_replica(records);
         if self.disk.wants_snapshot() {
-            self.disk.snapshot(self.machine.snapshot_in_parts());
+            self.disk.snapshot(self.machine.snapshot());
         }
         self.meta.note_progress(&self.last_report, self.received > 0)?;
         if self.outputs.calls.needs_session_numbers() {
@@ -459,8 +459,8 @@ impl EventLoop {
         }
 
         // The algorithm learns which disk the sender runs on, so that it can fence off one that was replaced.
-        let sender = (from, disk_id(stream.hello.disk, stream.hello.folder));
-        match self.machine.deliver_from_disk(self.now(), sender, &parcel, &mut self.outputs) {
+        let disk = disk_id(stream.hello.disk, stream.hello.folder);
+        match self.machine.deliver(self.now(), from, disk, &parcel, &mut self.outputs) {
             Ok(()) => {
                 self.received += 1;
                 self.peer_table.mark_seen(&stream.hello, &parcel);

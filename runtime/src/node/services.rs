@@ -209,7 +209,6 @@ impl Services {
 
         let algorithm = &self.info.algorithm;
         let why = match request {
-            kv_json::Request::ChangeMembers { .. } => return Err(self.has_fixed_members().into()),
             kv_json::Request::TransferLeadership(_) => {
                 format!("{algorithm} has no such request: it cannot transfer a leadership")
             }
@@ -387,8 +386,6 @@ impl Admin for Services {
     }
 
     async fn edit_members(&self, request: Request<proto::EditMembersRequest>) -> RpcResult<Done> {
-        // The call is refused for an algorithm that takes its members from the config file.
-        self.require_replicated_members()?;
         self.serve_members_edit("/synod.v1.Admin/EditMembers", request.get_ref().into(), request).await
     }
 

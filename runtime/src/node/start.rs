@@ -220,7 +220,7 @@ impl Startup<'_> {
         }
 
         if is_unbound && is_empty && self.options.config.begin_with_all {
-            // The caller greets the peers later, while it waits for all first members to start.
+            // The caller greets the peers while it waits for them.
             return Ok(data_folder);
         }
         let answers = (self.greet)(

@@ -13,7 +13,7 @@ use synod_protocol::{
     NodeId,
     fault::{FaultEvent, FaultKind, InjectedFault, Partition},
 };
-use synod_runtime_driver::record_fault_event;
+use synod_runtime_driver::record_fault;
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -495,7 +495,7 @@ impl<'a> Nemesis<'a> {
         if let Some(folder) = &self.plan.record
             && !event.is_crash()
         {
-            let _ = record_fault_event(folder, text, event);
+            let _ = record_fault(folder, text, event);
         }
     }
 }

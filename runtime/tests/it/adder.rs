@@ -38,7 +38,7 @@ pub(crate) struct Adder {
 /// Returns an adder without its type, ready for the runtime to boot. The node never reports that it leads,
 /// and makes no spans.
 pub(crate) fn unbooted_adder() -> Booting {
-    Setup::<Adder> { config: (), leads: |_| false, tracer: None }.unbooted()
+    Setup::<Adder> { config: (), leads: |_| false, tracer: None }.deployed(Default::default())
 }
 
 impl Node for Adder {

@@ -9,7 +9,7 @@
 //! The tests stand in for the event loop, with times in nanoseconds.
 use proptest::prelude::*;
 use serde_json::json;
-use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};
+use synod_protocol::{Answer, Caller, ClientId, DiskId, Loss, NodeId, Time};
 use synod_runtime::driver::{Boot, Context, Machine, Parcel, Recorder, Wire};
 use synod_runtime_log::frame;
 
@@ -30,7 +30,9 @@ const LATE_PARCEL: usize = 1;
 #[derive(Default)]
 pub(crate) struct Outbox {
     pub(crate) parcels: Vec<Parcel>,
-    answers: Vec<Answer<String>>,
+    pub(crate) answers: Vec<Answer<String>>,
+    /// A client that decodes answers to their type gets an empty text in place of one that it would misread.
+    pub(crate) has_typed_client: bool,
 }
 
 impl Outbox {
@@ -48,6 +50,10 @@ impl Wire for Outbox {
     fn answer(&mut self, _: Caller, answer: Answer<String>) -> bool {
         self.answers.push(answer);
         true
+    }
+
+    fn is_typed(&self, _: Caller) -> bool {
+        self.has_typed_client
     }
 }
 
@@ -101,7 +107,9 @@ fn a_node_boots_from_its_frames_or_from_its_snapshot() {
     let first_frame = frame::read(&frames, offset, record_number, verify).expect("a frame");
     from_frames.record(first_frame.payload).expect("a record");
     let encode_snapshot = node.snapshot();
-    from_snapshot.snapshot(&encode_snapshot().expect("it is encoded")).expect("a snapshot");
+    from_snapshot
+        .snapshot(&encode_snapshot().next().expect("it has a part").expect("it is encoded"))
+        .expect("a snapshot");
     for recovered in [from_frames, from_snapshot] {
         assert_eq!(recovered.boot(Boot { records, ..boot(1, 2, None) }, &mut outbox).status().view[SUM], 7);
     }
@@ -114,10 +122,12 @@ fn an_answer_goes_by_way_of_the_node_that_took_the_call() {
     let mut second_outbox = Outbox::default();
     let mut second = unbooted_adder().boot(boot(2, 1, None), &mut second_outbox);
     second
-        .deliver(Time::ZERO, NodeId(1), &outbox.parcels[LATE_PARCEL], &mut second_outbox)
+        .deliver(Time::ZERO, NodeId(1), DiskId::new(0), &outbox.parcels[LATE_PARCEL], &mut second_outbox)
         .expect("it is a message");
     assert_eq!((second_outbox.kinds(), second_outbox.answers.len()), (vec![Parcel::ANSWER], 0));
-    first.deliver(Time::ZERO, NodeId(2), &second_outbox.parcels[0], &mut outbox).expect("it is an answer");
+    first
+        .deliver(Time::ZERO, NodeId(2), DiskId::new(0), &second_outbox.parcels[0], &mut outbox)
+        .expect("it is an answer");
     assert_eq!(outbox.answers[1], Answer::Done("99".to_owned()));
 }
 
@@ -138,7 +148,7 @@ proptest! {
         if let Ok(envelope) = synod_runtime::proto::Envelope::decode(&*bytes) {
             let context = Context::parse(&envelope.traceparent);
             let parcel = Parcel { life: 1, sequence: 1, kind: envelope.kind.into(), context, payload: envelope.payload };
-            let is_accepted = node.deliver(Time::ZERO, NodeId(2), &parcel, &mut outbox).is_ok();
+            let is_accepted = node.deliver(Time::ZERO, NodeId(2), DiskId::new(0), &parcel, &mut outbox).is_ok();
             prop_assert_eq!(&node.status().view[MESSAGES_RECEIVED], u64::from(is_accepted));
         }
     }

@@ -9,7 +9,7 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Caller, Effects, Never, Node, NodeId, Time, macros::Message};
+use synod_protocol::{Caller, DiskId, Effects, Never, Node, NodeId, Time, macros::Message};
 use synod_runtime::driver::{Machine, Parcel, Setup};
 
 use crate::driver::{CALLER, Outbox, boot};
@@ -87,7 +87,7 @@ impl TestNode {
         let mut outbox = Outbox::default();
         TestNode {
             id: NodeId(id),
-            machine: setup.unbooted().boot(boot(id, incarnation, recorder), &mut outbox),
+            machine: setup.deployed(Default::default()).boot(boot(id, incarnation, recorder), &mut outbox),
             outbox,
         }
     }
@@ -123,7 +123,9 @@ impl TestNode {
         let parcels: Vec<Parcel> = std::mem::take(&mut self.outbox.parcels);
         for parcel in &parcels {
             assert!(parcel.payload.len() < 4 << 20);
-            to.machine.deliver(Time::ZERO, self.id, parcel, &mut to.outbox).expect("it is taken");
+            to.machine
+                .deliver(Time::ZERO, self.id, DiskId::new(0), parcel, &mut to.outbox)
+                .expect("it is taken");
         }
         to.machine.tick(Time::ZERO, &mut to.outbox);
         !parcels.is_empty()

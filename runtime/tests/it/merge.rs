@@ -11,8 +11,8 @@ use std::{
 
 use insta::assert_snapshot;
 use serde_json::Value as Json;
-use synod_protocol::{NodeId, Step, Time, fault::FaultEvent};
-use synod_runtime::driver::{Machine, Recorder, RecordingHeader, merge, record_fault_event};
+use synod_protocol::{DiskId, NodeId, Step, Time, fault::FaultEvent};
+use synod_runtime::driver::{Machine, Recorder, RecordingHeader, merge, record_fault};
 use synod_tests_child::redacted;
 
 use crate::{
@@ -63,7 +63,8 @@ fn record_run(folder: &Path) {
     n1.request(Time(5), CALLER, "7", parent_span, &mut outbox).expect("it is a request");
     n1.request(Time(6), CALLER, "7", parent_span, &mut outbox).expect("it is a request");
     let first_message = &outbox.parcels[0];
-    n2.deliver(Time(9), NodeId(1), first_message, &mut Outbox::default()).expect("it is a message");
+    n2.deliver(Time(9), NodeId(1), DiskId::new(0), first_message, &mut Outbox::default())
+        .expect("it is a message");
     let restarted_n1 = boot_with_recorder(folder, NodeBoot { id: 1, incarnation: 2, unix_seconds: 105 });
     for mut node in [n1, n2, restarted_n1] {
         node.flush(Time(9)).expect("the folder takes it");
@@ -98,7 +99,7 @@ fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
 fn a_fault_keeps_its_typed_event() {
     let folder = folder("merged-fault");
     record_run(&folder);
-    record_fault_event(&folder, "healed", &FaultEvent::AllEnded).expect("the folder takes it");
+    record_fault(&folder, "healed", &FaultEvent::AllEnded).expect("the folder takes it");
     let trace = folder.join("trace.jsonl");
     merge(&folder, &trace).expect("they make a run");
     let text = fs::read_to_string(trace).expect("it is written");

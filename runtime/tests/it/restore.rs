@@ -1,8 +1,4 @@
 //! Tests the data folders that an interrupted restore leaves behind.
-//!
-//! The test restores a made-up backup of the cluster "old" into a new cluster of three nodes, and panics when
-//! the first node's data is to be written. Each folder's file `meta` must then say that its restore is
-//! unfinished.
 use std::{
     fs,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -35,10 +31,7 @@ fn an_interrupted_restore_leaves_all_folders_marked_as_unfinished() {
     let config = Config::read(&path).expect("it is a config");
     let cluster = "old".to_owned();
     let algorithm = "adder".to_owned();
-    // The numbers here are placeholders. A restore requires that the two clusters have different names.
     let backup_origin = Identity { format: 1, cluster, algorithm, node: 1, disk: 0, folder: 1, boots: 1 };
-    // The restore calls `seed` to write the backup's data to each new node. The other fields only describe
-    // that data.
     let read_backup = || {
         Ok(SalvagedData {
             keys: 0,

@@ -34,9 +34,7 @@ fn config(test: &str, has_certs: bool) -> Config {
     config
 }
 
-/// Runs node 1 on this thread, with the algorithm that adds numbers. The node writes no recording of its
-/// steps (`record`), has no callback for metrics (`meter`), and does not simulate the loss of unsynced writes
-/// (`is_forgetful`).
+/// Runs node 1 on this thread, with the algorithm that adds numbers.
 pub(crate) fn serve(config: Config) -> Result<(), Error> {
     let options = NodeOptions {
         config,

@@ -3,11 +3,11 @@
 //! The fixture `Emitter` outputs values of an ambiguous serde enum on request. The tests run it without a
 //! network, and collect its outputs in an `Outbox`. Their client, `CALLER`, is connected to n1.
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Answer, Caller, Durable, Effects, Loss, Never, Node, NodeId, Time, macros::Message};
-use synod_runtime::driver::{Machine, Parcel, Setup, Wire};
+use synod_protocol::{Answer, Caller, DiskId, Durable, Effects, Never, Node, NodeId, Time, macros::Message};
+use synod_runtime::driver::{Machine, Setup};
 use synod_runtime_log::codec;
 
-use crate::driver::{CALLER, boot};
+use crate::driver::{CALLER, Outbox, boot};
 
 /// The enum is untagged, so `Small` always decodes as `Large`. Without names, `Debit` also decodes as
 /// `Credit`.
@@ -74,39 +74,13 @@ impl Node for Emitter {
     fn view(&self) {}
 }
 
-#[derive(Default)]
-struct Outbox {
-    /// The client decodes answers to the algorithm's type. Such a client gets an empty text in place of an
-    /// answer that it would misread.
-    has_typed_client: bool,
-    /// The encoded messages to peers.
-    parcels: Vec<Parcel>,
-    answers: Vec<Answer<String>>,
-}
-
-impl Wire for Outbox {
-    fn send(&mut self, _: NodeId, parcel: Parcel) -> Result<(), Loss> {
-        self.parcels.push(parcel);
-        Ok(())
-    }
-
-    fn answer(&mut self, _: Caller, answer: Answer<String>) -> bool {
-        self.answers.push(answer);
-        true
-    }
-
-    fn is_typed(&self, _: Caller) -> bool {
-        self.has_typed_client
-    }
-}
-
 /// Boots an `Emitter` inside the runtime's driver, a `Machine`, which encodes the node's outputs and passes
 /// them to `outbox`.
 fn boot_emitter(id: u32, outbox: &mut Outbox) -> Box<dyn Machine> {
     let setup = Setup::<Emitter> { config: (), leads: |_| false, tracer: None };
     let incarnation = 1;
     let recorder = None;
-    setup.unbooted().boot(boot(id, incarnation, recorder), outbox)
+    setup.deployed(Default::default()).boot(boot(id, incarnation, recorder), outbox)
 }
 
 fn node_after_request(id: u32, request: &str, outbox: &mut Outbox) -> Box<dyn Machine> {
@@ -133,7 +107,7 @@ fn a_typed_client_gets_no_changed_answer_directly_or_by_way_of_another_node() {
         node_after_request(2, "reply", &mut outbox);
         let relayed = outbox.parcels.remove(0);
         boot_emitter(1, &mut outbox)
-            .deliver(Time::ZERO, NodeId(2), &relayed, &mut outbox)
+            .deliver(Time::ZERO, NodeId(2), DiskId::new(0), &relayed, &mut outbox)
             .expect("it is an answer");
         assert_eq!(outbox.answers, [Answer::Done(expected.to_owned()), Answer::Done(expected.to_owned())]);
     }

@@ -87,7 +87,6 @@ impl<N: Node> NodeSpans<N> {
 
     /// Records what the server reports about an RPC, whose client has sent `parent` and `headers`. For a
     /// forwarded RPC, this returns the parent of the next node's span.
-    #[doc(hidden)]
     pub fn record_rpc(
         &mut self,
         now: Time,
@@ -101,19 +100,13 @@ impl<N: Node> NodeSpans<N> {
 
     /// Sets the wall clock's reading at the node's time zero. Otherwise the time that a boot takes would
     /// shift all spans of the node.
-    #[doc(hidden)]
     pub fn set_wall_clock(&mut self, at_zero: Time) {
         self.open_spans.epoch = at_zero.0;
     }
 
-    /// Does the same as [`step_with`](NodeSpans::step_with) for packets that carry no headers.
-    pub fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
-        self.step_with(step, parent, None).map(|(context, _)| context)
-    }
-
     /// Records a step. `parent` and `headers` come from the received packet. If the step sends a packet,
     /// attach the result to it.
-    pub fn step_with(
+    pub fn step(
         &mut self,
         step: &Step<'_, N>,
         parent: Option<Context>,

@@ -8,13 +8,13 @@ use synod_protocol::{Answer, Caller, Node, PacketId};
 use super::{BuildSpansError, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Narrator, RootOwner, TraceKey},
+    narrator::{RootOwner, TraceKey},
 };
 
 /// The spans of all clients belong to one OpenTelemetry service.
 const CLIENTS_SERVICE: RootOwner = RootOwner::Clients;
 
-impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
+impl<N: Node> SpanBuilder<'_, N> {
     /// Begins the span of a request to the node `caller.via`. The first attempt also begins the call's trace.
     pub(super) fn on_called(&mut self, packet: PacketId, caller: Caller, request: &N::Request) {
         let call = TraceKey::call(caller.client, caller.number);

@@ -14,7 +14,7 @@ use super::{CLIENTS, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
     elections::history::Narration,
-    narrator::{Milestone, Narrator, RootOwner, TraceKey, title_without_values, verdict_in_step},
+    narrator::{Milestone, RootOwner, TraceKey, title_without_values, verdict_in_step},
     span::{Event, Kind, Link, SpanId},
 };
 
@@ -33,7 +33,7 @@ pub(super) struct Output {
     pub(super) request_kind: Option<&'static str>,
 }
 
-impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
+impl<N: Node> SpanBuilder<'_, N> {
     /// Begins the trace of a node's incarnation, with the boot as its first step.
     pub(super) fn on_booted(&mut self, node: NodeId) -> SpanIndex {
         let (earlier_boots, _last_trace) = self.incarnations.get(&node).copied().unwrap_or_default();
@@ -96,7 +96,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                         self.summary_input.record_task(self.now, task);
                     }
                     narration.role_changes.extend(self.narrator.turn(node, event));
-                    verdict_in_step(&mut self.narrator, node, step, event)
+                    verdict_in_step(&mut *self.narrator, node, step, event)
                 }
                 _ => None,
             };

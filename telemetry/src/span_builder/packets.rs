@@ -10,7 +10,7 @@ use synod_protocol::{Loss, Node, NodeId, PacketId};
 use super::{BuildSpansError, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Narrator, RootOwner},
+    narrator::RootOwner,
     span::{Kind, Link, Span, SpanId},
 };
 
@@ -21,7 +21,7 @@ pub(super) struct Packet {
     pub(super) duplicate: bool,
 }
 
-impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
+impl<N: Node> SpanBuilder<'_, N> {
     /// Begins the span of the output that step `cause` queued as its effect number `effect`.
     pub(super) fn on_sent(
         &mut self,

@@ -11,11 +11,11 @@ use super::{SpanBuilder, SpanIndex, nodes::Output, packets::Packet};
 use crate::{
     attribute::{Attribute, key},
     elections::history::Narration,
-    narrator::{Narrator, RootOwner, TraceKey},
+    narrator::{RootOwner, TraceKey},
     span::{Kind, Span},
 };
 
-impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
+impl<N: Node> SpanBuilder<'_, N> {
     /// Skips the next step of the run. It still ends the spans of known packets and the incarnations of
     /// nodes.
     pub fn leave_out(&mut self, step: &Step<'_, N>) {

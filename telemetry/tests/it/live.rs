@@ -13,7 +13,7 @@ use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use prost::Message;
 use synod_telemetry::{
     Epoch, Spans,
-    live::{Delivery, ExportError, Exporter, Target, Timeouts},
+    live::{Delivery, ExportError, Exporter, Target},
 };
 use tonic::Code;
 
@@ -320,10 +320,10 @@ fn where_nothing_listens_the_error_says_what_to_look_for() {
 fn something_that_does_not_speak_grpc_is_named_as_such() {
     let silent_listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = silent_listener.local_addr().expect("it is bound");
-    let timeout = Timeouts { answer: Duration::from_millis(1), ..Timeouts::default() };
+    let mut target = Target::new(&address.to_string()).expect("it is valid");
+    target.patience.answer = Duration::from_millis(1);
     let spans = sample_spans();
-    let exported = Exporter::connect_within(&address.to_string(), timeout)
-        .and_then(|mut exporter| exporter.deliver(&spans, export_time()));
+    let exported = Exporter::to(&target).and_then(|mut exporter| exporter.deliver(&spans, export_time()));
     let error = exported.expect_err("it takes connections and says nothing");
     assert!(matches!(error, ExportError::NoAnswer { accepted: 0, .. }), "{error:?}");
     assert_snapshot!(redacted_message(&error, address), @"http://[address]/ gave no answer within 1ms, after 0 spans; is this its gRPC port (4317 by default)?");

@@ -33,5 +33,5 @@ pub(crate) fn header(seed: u64) -> Header {
 
 /// Converts the steps to spans.
 pub(crate) fn spans_of(seed: u64, steps: &[Step<'static, ToyNode>]) -> Spans {
-    build_spans(&header(seed), steps, toy::ToyNarrator::default()).expect("the run is whole")
+    build_spans(&header(seed), steps, Box::<toy::ToyNarrator>::default()).expect("the run is whole")
 }

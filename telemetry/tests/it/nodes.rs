@@ -62,7 +62,7 @@ fn batches<R: Narrator<ToyNode> + 'static>(narrator: impl Fn() -> R, rules: Rule
             StepKind::Handled { packet: Some(packet), .. } => packets.remove(&packet).flatten().unzip(),
             _ => (None, None),
         };
-        let attached = builders[node.0 as usize - 1].step_with(step, parent, headers.flatten());
+        let attached = builders[node.0 as usize - 1].step(step, parent, headers.flatten());
         if let StepKind::Sent { packet, .. } = step.what {
             packets.insert(packet, attached);
         }

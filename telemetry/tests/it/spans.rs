@@ -137,7 +137,7 @@ fn each_trace_is_one_tree_and_all_ids_and_keys_are_unique() {
 fn a_run_can_be_exported_in_stretches() {
     let steps = simulate(2);
     let is_kept = |step: &Step<'static, ToyNode>| step.number % 200 < 50;
-    let mut builder = SpanBuilder::new(&header(2), toy::ToyNarrator::default());
+    let mut builder = SpanBuilder::new(&header(2), Box::<toy::ToyNarrator>::default());
     for step in &steps {
         match is_kept(step) {
             true => builder.step(step).expect("what began before is no error"),
@@ -281,7 +281,7 @@ fn the_same_run_has_the_same_spans_and_another_one_other_ids() {
     assert_eq!(spans_of(4, &steps), spans_of(4, &simulate(4)));
     let mut other = header(4);
     other.config = serde_json::json!({ "faults": "none" });
-    let other = build_spans(&other, &steps, toy::ToyNarrator::default()).expect("the run is whole");
+    let other = build_spans(&other, &steps, Box::<toy::ToyNarrator>::default()).expect("the run is whole");
     let ours: BTreeSet<SpanId> = all_spans(&spans_of(4, &steps)).map(|span| span.id).collect();
     assert!(all_spans(&other).all(|span| !ours.contains(&span.id)));
 }
@@ -320,7 +320,7 @@ fn links_lead_to_spans() {
 fn a_run_without_its_beginning_is_refused() {
     let steps = simulate(1);
     let first_error_from = |from: fn(&StepKind<'_, ToyNode>) -> bool| {
-        let mut builder = SpanBuilder::new(&header(1), toy::ToyNarrator::default());
+        let mut builder = SpanBuilder::new(&header(1), Box::<toy::ToyNarrator>::default());
         let mut results = steps.iter().skip_while(|step| !from(&step.what)).map(|step| builder.step(step));
         results.find_map(Result::err).expect("its beginning is missing")
     };
@@ -340,11 +340,11 @@ fn a_step_that_cannot_be_is_refused() {
     if let StepKind::Handled { packet, .. } = &mut step.what {
         *packet = None;
     }
-    let result = build_spans(&header(1), &steps, toy::ToyNarrator::default());
+    let result = build_spans(&header(1), &steps, Box::<toy::ToyNarrator>::default());
     assert_eq!(result, Err(BuildSpansError::NoPacket { step: number }));
 
     let step = &mut steps[0];
     step.place = synod_protocol::Place::Network;
-    let result = build_spans(&header(1), &steps, toy::ToyNarrator::default());
+    let result = build_spans(&header(1), &steps, Box::<toy::ToyNarrator>::default());
     assert!(matches!(result, Err(BuildSpansError::NotANode { step: 0, .. })), "{result:?}");
 }

@@ -9,7 +9,7 @@
 use std::{cell::RefCell, sync::LazyLock};
 
 use synod_lab::{ALGORITHMS, Entry};
-use synod_protocol::{Answer, Caller, Loss, NodeId, Time};
+use synod_protocol::{Answer, Caller, DiskId, Loss, NodeId, Time};
 use synod_runtime_driver::{Boot, Context, Machine, Parcel, Wire};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
@@ -23,7 +23,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let parcel = Parcel { life: 1, sequence: 1, kind: kind.into(), context, payload };
 
     let mut raft = boot(*RAFT);
-    if raft.deliver(Time::ZERO, NodeId(2), &parcel, &mut Nowhere).is_ok() {
+    if raft.deliver(Time::ZERO, NodeId(2), DiskId::new(0), &parcel, &mut Nowhere).is_ok() {
         let (_, records) = raft.flush(Time::ZERO).expect("nothing is recorded");
         raft.synced(Time::ZERO, records, &mut Nowhere);
         raft.tick(Time(1_000_000_000), &mut Nowhere);
@@ -32,7 +32,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let nameless = Parcel { kind: "".into(), ..parcel };
     NODES.with_borrow_mut(|nodes| {
         for node in nodes {
-            assert!(node.deliver(Time::ZERO, NodeId(2), &nameless, &mut Nowhere).is_err());
+            assert!(node.deliver(Time::ZERO, NodeId(2), DiskId::new(0), &nameless, &mut Nowhere).is_err());
         }
     });
 });

@@ -1,6 +1,8 @@
 //! `synod admin`: the subcommands, and the status of a real cluster.
 //!
 //! The exit code is 1 if a member is down or the cluster is unavailable.
+use std::collections::BTreeMap;
+
 use anstream::{eprintln, println};
 use anyhow::anyhow;
 use clap::{Args, Subcommand};
@@ -123,22 +125,12 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     let client = Client::new(&config)?;
     let (statuses, conflicts) = client.statuses_and_conflicts();
 
-    let has_namesake = std::cell::Cell::new(false);
-    let has_diverged = std::cell::Cell::new(false);
-    let chain_serves = std::cell::Cell::new(None);
+    let up: Vec<_> = statuses.iter().flatten().collect();
+    let descriptions =
+        BTreeMap::from_iter(up.iter().map(|it| (it.id, client.describe(NodeId(it.id)).unwrap_or_default())));
+    let has_detail = |name| descriptions.values().flat_map(|it| &it.details).any(|it| it.name == name);
     let described = |status: &StatusResponse| {
-        let Description { role: declared, details } = client.describe(NodeId(status.id)).unwrap_or_default();
-        // Replicated masters are ready with a chain that is too short, so only a server shows that the chain works.
-        if details.iter().any(|it| it.name == "chain") {
-            let is_master = declared.as_ref().is_some_and(|role| role.ends_with("master"));
-            chain_serves.update(|before| before.max(Some(status.ready && !is_master)));
-        }
-        has_namesake.update(|before| {
-            before || details.iter().any(|it| it.name == synod_runtime::OTHER_CLUSTER_DETAIL)
-        });
-        if details.iter().any(|it| it.name == synod_runtime::DIVERGED_DETAIL) {
-            has_diverged.set(true);
-        }
+        let Description { role: declared, details } = descriptions[&status.id].clone();
         (declared.unwrap_or_else(|| role(status)), details.into_iter().map(|it| (it.name, it.value)))
     };
 
@@ -159,7 +151,7 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
                 "id": node.id.0, "address": node.address, "up": true, "leads": it.leads, "term": it.term,
                 "commit_index": it.commit_index, "voters": it.voters, "learners": it.learners, "records": it.records,
                 "boots": it.boots, "view": serde_json::from_str::<Json>(&it.view).unwrap_or_default(),
-                "ready": readiness(it).map(|ready| ready.is_ok()), "not_ready_because": readiness(it).and_then(Result::err),
+                "ready": it.ready, "not_ready_because": (!it.ready).then_some(&it.not_ready_because),
             }) }
             Err(why) => json!({ "id": node.id.0, "address": node.address, "up": false, "why": why }),
         });
@@ -183,7 +175,7 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
                     let details =
                         details.map(|(name, value)| format!("{name} {value}")).collect::<Vec<_>>().join("; ");
                     let voters = if details.is_empty() { voters } else { format!("{voters:<6}  {details}") };
-                    let ready = readiness(it).map_or("-", |ready| if ready.is_ok() { "yes" } else { "no" });
+                    let ready = if it.ready { "yes" } else { "no" };
                     format!(
                         "{role:<14} {term:>5} {commit:>8} {:>8} {:>6}  {ready:<5}  {voters}",
                         it.records, it.boots
@@ -192,17 +184,15 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
             );
             println!("{:<4}  {:width$}  {line}", node.id.to_string(), node.address);
         }
-        for status in statuses.iter().flatten() {
-            if let Some(Err(why)) = readiness(status) {
-                println!("n{} is not ready: {why}", status.id);
-            }
+        for status in up.iter().filter(|it| !it.ready) {
+            println!("n{} is not ready: {}", status.id, status.not_ready_because);
         }
         if let Some(line) = members.as_ref().and_then(members::describe_pending) {
             println!("{line}");
         }
     }
 
-    if has_namesake.get() {
+    if has_detail(synod_runtime::OTHER_CLUSTER_DETAIL) {
         eprintln!(
             "two clusters named {} answer at these addresses. If no address is wrong, some nodes have started with empty folders; \
              keep all folders, and see docs/recovery.md",
@@ -217,7 +207,7 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         );
         return Ok(Exit::Violated);
     }
-    if has_diverged.get() {
+    if has_detail(synod_runtime::DIVERGED_DETAIL) {
         eprintln!(
             "the replicas have diverged: the same log has given them different states. Check that `apply` is deterministic, and see \
              docs/service.md"
@@ -225,8 +215,10 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         return Ok(Exit::Violated);
     }
 
-    let up: Vec<_> = statuses.iter().flatten().collect();
-    let stopped_chain = (chain_serves.get() == Some(false)).then_some("no server of the chain is ready");
+    // Replicated masters are ready with a chain that is too short, so only a server shows that it works.
+    let serves = |it: &&StatusResponse| it.ready && !described(it).0.ends_with("master");
+    let stopped_chain =
+        (has_detail("chain") && !up.iter().any(serves)).then_some("no server of the chain is ready");
     if let Some(why) = outage(&up).or(stopped_chain) {
         eprintln!("the cluster is unavailable: {why}");
         if up.iter().any(|it| role(it) == NO_MEMBER) {
@@ -255,15 +247,6 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     Ok(if is_member_down { Exit::Violated } else { Exit::Holds })
 }
 
-/// Returns `None` for a node of the first release, which does not report readiness.
-pub(super) fn readiness(status: &StatusResponse) -> Option<Result<(), &str>> {
-    match status.not_ready_because.as_str() {
-        _ if status.ready => Some(Ok(())),
-        "" => None,
-        why => Some(Err(why)),
-    }
-}
-
 /// Explains why the running nodes cannot serve requests. An algorithm needs a leader if its view has a field
 /// for one.
 fn outage(up: &[&StatusResponse]) -> Option<&'static str> {
@@ -271,15 +254,14 @@ fn outage(up: &[&StatusResponse]) -> Option<&'static str> {
         serde_json::from_str::<Json>(&it.view).is_ok_and(|view| view.get("leader").is_some())
     };
     if up.iter().any(needs_leader) && !up.iter().any(|it| it.leads) {
-        let is_followed = up.iter().any(|it| needs_leader(it) && readiness(it) == Some(Ok(())));
+        let is_followed = up.iter().any(|it| needs_leader(it) && it.ready);
         return Some(if is_followed {
             "no node leads among those that answer this client"
         } else {
             "no node leads"
         });
     }
-    (!up.is_empty() && up.iter().all(|it| matches!(readiness(it), Some(Err(_)))))
-        .then_some("no node is ready")
+    (!up.is_empty() && up.iter().all(|it| !it.ready)).then_some("no node is ready")
 }
 
 /// Returns the role as the algorithm's view has it.

@@ -1,5 +1,5 @@
 //! `synod admin members`: changes the members of a real cluster.
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anstream::eprintln;
 use anyhow::anyhow;
@@ -7,10 +7,10 @@ use clap::{Args, Subcommand};
 use synod_runtime::{
     Client, Config, Discovery, Operation,
     config::host,
-    proto::{EditMembersRequest, MemberList, StatusResponse},
+    proto::{EditMembersRequest, MemberList},
 };
 
-use super::{admin::readiness, client::call_and_print, node_id};
+use super::{client::call_and_print, node_id};
 use crate::{exit::Exit, failure::Failure};
 
 const EXAMPLES: &str = "\
@@ -88,7 +88,7 @@ pub(super) fn change(args: MembersArgs, config: &Config, timeout: Duration) -> R
     }
 
     let may_wait = matches!(change, None | Some(Change::Add { learner: false, .. }));
-    let mut operation = match change {
+    let operation = match change {
         None => Operation::Members { voters, learners },
         Some(Change::Add { nodes, learner }) => Operation::EditMembers(addition(&nodes, learner)?),
         Some(Change::Update { node, address }) => Operation::EditMembers(EditMembersRequest {
@@ -103,13 +103,6 @@ pub(super) fn change(args: MembersArgs, config: &Config, timeout: Duration) -> R
 
     let found = Discovery::by_client(config)?;
     let client = Client::new(&found.config)?;
-    if let Operation::EditMembers(edit) = &operation
-        && found.is_unsupported
-        && edit.addresses.is_empty()
-        && client.statuses().iter().flatten().any(has_log_and_voters)
-    {
-        operation = as_whole_list(&client, edit, timeout)?;
-    }
 
     if may_wait && found.members.is_some() {
         eprintln!("a new voter must be up, and catches up first");
@@ -129,11 +122,6 @@ pub(super) fn change(args: MembersArgs, config: &Config, timeout: Duration) -> R
     outcome
 }
 
-/// Returns whether the node may take a whole list of members. Any other refuses an edit with its own reason.
-fn has_log_and_voters(status: &StatusResponse) -> bool {
-    status.commit_index.is_some() && !status.voters.is_empty()
-}
-
 /// Reads `4 HOST:PORT 5`.
 fn addition(words: &[String], as_learners: bool) -> Result<EditMembersRequest, Failure> {
     let mut edit = EditMembersRequest::default();
@@ -151,41 +139,6 @@ fn addition(words: &[String], as_learners: bool) -> Result<EditMembersRequest, F
             .extend(words.next_if(|word| host(word).is_some()).map(|address| (id, address.to_owned())));
     }
     Ok(edit)
-}
-
-/// Applies an edit to the leader's members here, for nodes that take only whole lists. A concurrent change
-/// can get lost this way.
-fn as_whole_list(
-    client: &Client,
-    edit: &EditMembersRequest,
-    timeout: Duration,
-) -> Result<Operation, Failure> {
-    let began = Instant::now();
-    let StatusResponse { mut voters, mut learners, .. } = loop {
-        let statuses = client.statuses().into_iter().flatten();
-        match statuses
-            .filter(|it| it.leads && !matches!(readiness(it), Some(Err(_))))
-            .max_by_key(|it| it.term)
-        {
-            Some(leader) => break leader,
-            None if began.elapsed() < timeout => std::thread::sleep(Duration::from_millis(100)),
-            None => {
-                return Err(Failure::environment(anyhow!(
-                    "no leader is reachable, so nothing was changed; see `synod admin status`"
-                )));
-            }
-        }
-    };
-
-    if let Some(node) = edit.remove.iter().find(|node| !voters.contains(node) && !learners.contains(node)) {
-        return Err(Failure::usage(anyhow!("n{node} is not a member, so nothing was changed")));
-    }
-    let named = [&edit.voters[..], &edit.learners, &edit.remove].concat();
-    for (list, added) in [(&mut voters, &edit.voters), (&mut learners, &edit.learners)] {
-        list.retain(|node| !named.contains(node));
-        list.extend(added);
-    }
-    Ok(Operation::Members { voters, learners })
 }
 
 /// Returns the status's line about an unfinished change.

@@ -96,16 +96,14 @@ fn restorable(algorithm: &str) -> Result<(&'static Entry, Restorable), Failure> 
 fn take(config: &Config, file: &Path, timeout: Duration) -> Result<(), Failure> {
     let algorithm = config.algorithm.clone().map_or_else(|| ask_for_algorithm(config, timeout), Ok)?;
     let config = &synod_runtime::Discovery::by_client(config)?.config;
-    let (entry, Restorable { read, salvage, server }) = restorable(&algorithm)?;
-    let read = read();
-    if read.is_empty() {
+    let (entry, restorable) = restorable(&algorithm)?;
+    if (restorable.read)().is_empty() {
         return Err(Failure::usage(anyhow!(
             "a backup begins with a read-only command, and `Workload::draw` of {algorithm} returns none. Let it draw one, or stop a \
              node and restore from its data folder"
         )));
     }
-    let plan = backup::Plan { read, salvage, server: (server, (entry.real.node)(2)) };
-    let (id, bytes) = backup::take(config, &plan, file, timeout)?;
+    let (id, bytes) = backup::take(config, &restorable, &(entry.real.node)(2), file, timeout)?;
     println!("{} has a backup of {}: {} from {id}", file.display(), config.name, ByteSize(bytes));
     Ok(())
 }

@@ -8,11 +8,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
-use synod_protocol::{
-    NodeId,
-    deployment::{Need, Report},
-    majority,
-};
+use synod_protocol::{NodeId, deployment::Report};
 use tonic::{Code, Request, Status};
 
 use super::{
@@ -142,17 +138,12 @@ impl Services {
     pub(super) fn require_replicated_members(&self) -> Result<(), Status> {
         let members = &self.info.members;
         if members.changes_are_in_log() || members.reconfigures() {
-            Ok(())
-        } else {
-            Err(self.has_fixed_members())
+            return Ok(());
         }
-    }
-
-    pub(super) fn has_fixed_members(&self) -> Status {
-        Status::unimplemented(format!(
+        Err(Status::unimplemented(format!(
             "{} has no such request: it takes its nodes from the config file. docs/recovery.md lists what each algorithm supports",
             self.info.algorithm
-        ))
+        )))
     }
 
     pub(super) async fn member_list(&self) -> Result<MemberList, Status> {
@@ -182,6 +173,7 @@ impl Services {
         edit: Edit,
         rpc: Request<impl SessionRequest>,
     ) -> RpcResult<Done> {
+        self.require_replicated_members()?;
         if self.info.members.reconfigures() {
             let answer = self.edit_acceptors(&rpc, edit).await;
             return self.respond_or_forward(answer, path, rpc).await;
@@ -237,27 +229,19 @@ impl Services {
         let cut_off = broken_links.cut_off();
         live.retain(|node| !cut_off.contains(node));
 
-        let no_live_majority = denial_json(json!("NoLiveMajority"));
-        let answer = if self.info.members.changes_are_in_log() {
-            if !is_forced {
-                self.check_new_addresses(&edit, &report, &connected_peers, &probe_replies)?;
-                edit.live = Some(live);
-            }
-            // Raft's log replicates the addresses that this node knows.
-            let nodes = involved.iter().filter_map(|id| config.member(*id));
-            edit.default_addresses = nodes.map(|node| (node.id, node.address.clone())).collect();
-            let Some(_pins) = self.pin_addresses(&edit, &report) else {
-                return Ok(denial_json(json!("ChangeUnderWay")));
-            };
-            self.call_with_json(rpc, edit.to_json()).await?
-        } else if is_forced || report.voters.is_empty() || has_majority(&edit.voters, &live) {
-            // Another algorithm takes only whole lists, and knows nothing of live nodes.
-            let request = kv_json::Request::ChangeMembers { voters: &edit.voters, learners: &edit.learners };
-            self.call_with_kv_request(rpc, request).await?
-        } else {
-            no_live_majority.clone()
+        if !is_forced {
+            self.check_new_addresses(&edit, &report, &connected_peers, &probe_replies)?;
+            edit.live = Some(live);
+        }
+        // Raft's log replicates the addresses that this node knows.
+        let nodes = involved.iter().filter_map(|id| config.member(*id));
+        edit.default_addresses = nodes.map(|node| (node.id, node.address.clone())).collect();
+        let Some(_pins) = self.pin_addresses(&edit, &report) else {
+            return Ok(denial_json(json!("ChangeUnderWay")));
         };
-        if answer == no_live_majority {
+
+        let answer = self.call_with_json(rpc, edit.to_json()).await?;
+        if answer == denial_json(json!("NoLiveMajority")) {
             return Err(broken_links
                 .refusal(&down_nodes)
                 .unwrap_or_else(|| self.no_live_majority(&down))
@@ -275,8 +259,7 @@ impl Services {
     ) -> Result<(Report, Vec<NodeId>), Unanswered> {
         let (report, connected_peers) =
             ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
-        let is_leader_based = report.needs.iter().any(|need| matches!(need, Need::Leader { .. }));
-        if report.leader == Some(self.info.id) || !is_leader_based {
+        if report.leader == Some(self.info.id) {
             return Ok((report, connected_peers));
         }
 
@@ -406,12 +389,6 @@ impl Services {
         }
         Some(tokens)
     }
-}
-
-/// Returns whether a majority of `voters` is live. An empty list passes, so that the algorithm can refuse it
-/// with its own error.
-fn has_majority(voters: &[NodeId], live: &[NodeId]) -> bool {
-    voters.is_empty() || voters.iter().filter(|voter| live.contains(voter)).count() >= majority(voters.len())
 }
 
 #[cfg(test)]

@@ -1,8 +1,7 @@
 //! Empty folders and old copies in the place of a node's folder.
 //!
 //! Such a node has forgotten its votes and entries. Its peers detect that from what they remember of its
-//! folder in their `peers` file. `--replaced-disk N` declares that a node has lost its data and rejoins with
-//! its Nth replacement disk.
+//! folder in their `peers` file.
 use std::{
     fs,
     net::TcpListener,
