@@ -146,7 +146,7 @@ const RULES: &[Rule] = &[
     rule(
         "runtime-driver",
         &["protocol", "runtime-log"],
-        &["rand", "serde_json"],
+        &["rand", "serde", "serde_json"],
         "parts of it are compiled for each algorithm, so it has no socket",
     ),
     rule(

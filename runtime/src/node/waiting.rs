@@ -72,8 +72,9 @@ impl Startup<'_> {
                 Some(tls) => serve(listener, routes, |socket| tls.acceptor.accept(socket)).await,
             }
         };
+        let greeting = self.greet_until_admitted(data_folder, tls, &peer_has_begun, on_wait);
         tokio::select! {
-            waited = self.greet_until_admitted(data_folder, tls, &peer_has_begun, on_wait) => waited.map(|()| true),
+            waited = greeting => waited.map(|()| true),
             Some(Control::Stop) = controls.recv() => Ok(false),
             () = serving => Ok(false),
         }
