@@ -10,7 +10,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::eprintln;
 use indicatif::{ProgressBar, ProgressStyle};
 use synod_cli_encoding::Reader;
 use synod_lab_core::{Entry, counterexample::file::algorithm_of};

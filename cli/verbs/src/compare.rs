@@ -45,10 +45,10 @@ pub(crate) fn compare(args: &CompareArgs) -> Result<Exit, Failure> {
     let in_all_tables: Vec<_> = all.iter().copied().filter(Contestant::is_in_all_tables).collect();
     let page = Page::of(&Figures::measure(&in_all_tables)).with_decisions(&all);
     match &args.page {
-        None => anstream::print!("{}", page.text),
+        None => print!("{}", page.text),
         Some(folder) => {
             for file in page.write(folder).map_err(Failure::environment)? {
-                anstream::eprintln!("wrote {}", file.display());
+                eprintln!("wrote {}", file.display());
             }
         }
     }

@@ -7,7 +7,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anstream::{eprintln, println};
 use clap::Args;
 use serde_json::Value as Json;
 use synod_film::{Film, FilmBuilder, Shown};

@@ -17,12 +17,14 @@ use std::{
     process::ExitCode,
 };
 
-use anstream::{eprintln, print};
 use clap::{Command, CommandFactory, FromArgMatches};
 use synod_lab_core::{
     Entry,
     commands::{program, started_as},
 };
+
+#[macro_use]
+mod printing;
 
 mod algorithms;
 mod args;

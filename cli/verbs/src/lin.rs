@@ -31,8 +31,6 @@ use serde_json::{Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::{Format, Options, outcomes::Tally, transactions::TransactionHistory};
 
-use anstream::{eprintln, print, println};
-
 use self::{consistency::RequestedModel, refusal::Refusal, worker::Worker};
 use crate::{args::LinArgs, commands::progress_bar, exit::Exit, failure::Failure};
 

@@ -77,6 +77,41 @@ fn a_node_of_any_algorithm_becomes_ready_and_only_some_need_peers() {
     }
 }
 
+/// The client reaches n1 through a relay that ends the connection once it has passed the vote on.
+#[cfg(feature = "algorithms")]
+#[test]
+#[ignore = "slow"]
+fn a_crdt_counts_a_vote_once_whose_answer_is_lost() {
+    let cluster = Cluster { algorithm: "crdt", ..Cluster::new("nodes-lost-answer", 2) };
+    // The nodes exchange nothing, so each reads only the votes that it has counted.
+    cluster.edit(|text| text + "[settings]\nexchange_interval = \"3600s\"\n");
+    let _nodes = ["--id 1", "--id 2"].map(|options| cluster.start(options));
+
+    let relay = std::net::TcpListener::bind("127.0.0.1:0").expect("there is a port");
+    let node = format!("127.0.0.1:{}", cluster.port);
+    let far = read_file(&cluster.folder, "cluster.toml")
+        .replace(&node, &relay.local_addr().expect("it is bound").to_string());
+    crate::write_file(&cluster.folder, "far.toml", far);
+    std::thread::spawn(move || -> std::io::Result<()> {
+        let (mut client, mut server) = (relay.accept()?.0, TcpStream::connect(node)?);
+        let (mut answers, mut back) = (server.try_clone()?, client.try_clone()?);
+        std::thread::spawn(move || std::io::copy(&mut answers, &mut back));
+        let mut bytes = [0; 4_096];
+        while let length @ 1.. = client.read(&mut bytes)? {
+            if bytes[..length].windows(4).any(|word| word == b"Vote") {
+                client.shutdown(std::net::Shutdown::Both)?;
+            }
+            server.write_all(&bytes[..length])?;
+        }
+        Ok(())
+    });
+
+    synod(&cluster.folder, r#"call {"Change":{"Vote":1}} --config far.toml --timeout 2s"#);
+    let has_vote =
+        |id| cluster.prints(&format!(r#"call "Read" --node {id}"#)).replace(' ', "").contains(r#""votes":1"#);
+    assert!(!(has_vote(1) && has_vote(2)));
+}
+
 /// The survivor of two nodes can win no election, unless the leader votes for it before it goes.
 #[test]
 #[ignore = "slow"]

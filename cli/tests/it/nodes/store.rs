@@ -46,7 +46,8 @@ impl Cluster {
             assert_eq!(prints("get é/1"), "c\n");
             assert_eq!(prints("put 9 a\u{1}\u{1b}]b") + &prints("get 9"), "OK\na\u{1}\u{1b}]b\n");
             assert_eq!(prints("list"), "10\n9\né/1\né/2\n");
-            assert_eq!(prints("delete é/2"), "OK\n");
+            assert_eq!(prints("put \u{1b}x y") + &prints("list \u{1b}"), "OK\n\"\\u001bx\"\n");
+            assert_eq!(prints("delete é/2") + &prints("delete \u{1b}x"), "OK\nOK\n");
             assert_eq!(prints("list é --json"), "\"é/1\"\n");
         }
     }

@@ -6,7 +6,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::{eprintln, print, println};
 use indicatif::ProgressBar;
 use synod_lab_core::{
     Check, Entry,

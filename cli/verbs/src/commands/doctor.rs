@@ -11,7 +11,6 @@ use std::{
     thread::{self, JoinHandle},
 };
 
-use anstream::{eprintln, print, println};
 use anyhow::{Context, anyhow, bail};
 use serde_json::{Value, json};
 use synod_lab_core::{

@@ -11,7 +11,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::print;
 use anyhow::anyhow;
 use bytesize::ByteSize;
 use clap::Args;

@@ -8,7 +8,6 @@ use std::{
     thread,
 };
 
-use anstream::println;
 use anyhow::anyhow;
 use clap::Args;
 use synod_cli_course::{CHAPTERS, Course, Generated, Site};

@@ -6,7 +6,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anstream::println;
 use clap::{Args, Command, CommandFactory};
 use clap_complete::{Shell, generate};
 use clap_mangen::Man;
@@ -120,6 +119,6 @@ fn render(page: &Man) -> Result<Vec<u8>, Failure> {
 }
 
 fn print(text: Vec<u8>) -> Result<Exit, Failure> {
-    anstream::print!("{}", String::from_utf8(text).map_err(Failure::internal)?);
+    print!("{}", String::from_utf8(text).map_err(Failure::internal)?);
     Ok(Exit::Holds)
 }

@@ -1,7 +1,6 @@
 //! `synod mapreduce`: a job on real files. The coordinator is the node that `synod run mapreduce` simulates.
 use std::path::PathBuf;
 
-use anstream::println;
 use clap::{
     Args,
     builder::{PossibleValuesParser, TypedValueParser},
@@ -135,7 +134,7 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
         }),
     };
     if shows_progress {
-        eprint!("\r\x1b[K");
+        std::eprint!("\r\x1b[K");
     }
 
     match done {
@@ -151,7 +150,7 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
             report::warn_of_temporary_files(&options.out);
         }
         Err(Error::Interrupted) => {
-            anstream::eprintln!("{}", Error::Interrupted);
+            eprintln!("{}", Error::Interrupted);
             return Ok(Exit::Interrupted);
         }
         Err(error @ Error::Usage(_)) => return Err(Failure::usage(error)),

@@ -4,7 +4,6 @@
 //! `--over time` has no values, and makes a row for each second instead.
 use std::{fs, path::Path, sync::atomic::Ordering};
 
-use anstream::{eprintln, print};
 use anyhow::anyhow;
 use clap::ValueEnum;
 use synod_lab_core::{

@@ -4,7 +4,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anstream::println;
 use anyhow::anyhow;
 use clap::{Args, builder::NonEmptyStringValueParser};
 use synod_lab_core::commands::shell_quote;

@@ -6,7 +6,6 @@ use std::{
     path::Path,
 };
 
-use anstream::{eprintln, println};
 use clap::Args;
 use synod_cli_debugger::{Session, steps};
 use synod_cli_debugger_server::Server;

@@ -4,9 +4,9 @@
 //! its steps), a warning names the first step at which this program's code differs.
 use std::{io::ErrorKind, path::PathBuf};
 
-use anstream::{eprintln, println};
 use clap::Args;
 use serde_json::json;
+use synod_cli_shell::terminal::Escaping;
 use synod_lab_core::{
     Counterexample,
     counterexample::{MAX_ROWS, replay::Until},
@@ -80,7 +80,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
 
     if walk {
         let mut input = std::io::stdin().lock();
-        let mut out = anstream::stdout().lock();
+        let mut out = Escaping(anstream::stdout().lock());
         return match synod_lab_core::walk(subject, &found, &mut input, &mut out) {
             // A closed pipe is not an error: the reader has seen enough.
             Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(Failure::environment(error)),

@@ -10,7 +10,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::{eprintln, print, println};
 use serde_json::Value as Json;
 use synod_lab_core::{
     Entry,

@@ -7,7 +7,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anstream::println;
 use clap::Args;
 use serde_json::json;
 use synod_lab_core::{

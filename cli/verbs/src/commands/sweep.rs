@@ -8,7 +8,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::{eprintln, println};
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
 use synod_lab_core::{

@@ -17,6 +17,7 @@ use std::{
 
 use clap::Args;
 use serde_json::{Value as Json, json};
+use synod_cli_shell::terminal::Escaping;
 use synod_lab_core::{
     causality::{Causality, Event, Order, Unordered, name},
     commands::{self, shell_quote},
@@ -228,7 +229,7 @@ fn own_trace(args: &TraceArgs, file: impl BufRead) -> Result<Exit, Failure> {
 }
 
 fn print(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<(), Failure> {
-    let mut out = BufWriter::new(anstream::stdout().lock());
+    let mut out = Escaping(BufWriter::new(anstream::stdout().lock()));
     match write(&mut out).and_then(|()| out.flush()) {
         // A closed pipe is not an error: the reader has seen enough.
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(Failure::environment(error)),

@@ -9,7 +9,6 @@ use std::{
     path::Path,
 };
 
-use anstream::println;
 use anyhow::anyhow;
 use clap::{Arg, Command, builder::TypedValueParser};
 use serde_json::Value as Json;

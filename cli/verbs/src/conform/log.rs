@@ -2,7 +2,6 @@
 //! text or JSON.
 use std::{fs::File, io, path::Path};
 
-use anstream::{eprintln, println};
 use serde_json::{Map, Value as Json, json};
 use synod_tla::{LogError, LogOptions, LogReport, Module, RejectedLine, Status, validate_logs};
 

@@ -3,7 +3,6 @@
 //! The exit code is 1 if a member is down or the cluster is unavailable.
 use std::collections::BTreeMap;
 
-use anstream::{eprintln, println};
 use anyhow::anyhow;
 use clap::{Args, Subcommand};
 use serde_json::{Value as Json, json};

@@ -5,10 +5,10 @@ use std::{
     time::Duration,
 };
 
-use anstream::eprintln;
 use anyhow::anyhow;
 use clap::{Args, Subcommand};
 use serde_json::{Value as Json, json};
+use synod_cli_shell::terminal::{escape, is_control};
 use synod_protocol::NodeId;
 use synod_runtime::{CallError, Client, Config, Operation, Outcome};
 use synod_telemetry::{live::Target, real::ClientExport};
@@ -144,7 +144,7 @@ enum Kv {
     #[command(alias = "ls", allow_negative_numbers = true)]
     List {
         prefix: Option<String>,
-        /// Print each key as a JSON string, for keys with line breaks
+        /// Print each key as a JSON string. A key with a control character or a leading `"` always is
         #[arg(long)]
         json: bool,
     },
@@ -182,7 +182,10 @@ fn list(mut client: Client, prefix: &str, as_json: bool, timeout: Duration) -> R
     let mut after = None;
     let unnamed = loop {
         let mut page = client.list(prefix, after.as_deref(), timeout).map_err(failure)?;
-        let line = |key: &String| if as_json { format!("{}\n", json!(key)) } else { format!("{key}\n") };
+        let line = |key: &String| {
+            let is_plain = !as_json && !key.starts_with('"') && !key.contains(is_control);
+            if is_plain { format!("{key}\n") } else { format!("{}\n", escape(&json!(key).to_string())) }
+        };
         match io::stdout().write_all(page.keys.iter().map(line).collect::<String>().as_bytes()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(Exit::Holds),
             written => written.map_err(|error| Failure::environment(anyhow!("stdout: {error}")))?,
@@ -339,7 +342,8 @@ fn print(outcome: Outcome, operation: &Operation) -> Result<Exit, Failure> {
         }
     };
 
-    // `anstream` would strip control characters and escape sequences from a value.
+    // A script must get the value exactly as it is stored.
+    let text = if io::stdout().is_terminal() { escape(&text) } else { text.as_str().into() };
     match writeln!(io::stdout(), "{text}") {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             Err(Failure::environment(anyhow!("stdout: {error}")))

@@ -12,7 +12,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::println;
 use anyhow::anyhow;
 use clap::Args;
 use synod_lab_core::{

@@ -4,7 +4,6 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use anstream::{eprintln, println};
 use clap::Args;
 use synod_lab_core::commands::{program, shell_quote};
 use synod_runtime::{

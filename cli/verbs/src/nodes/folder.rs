@@ -7,7 +7,6 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use anstream::eprintln;
 use anyhow::anyhow;
 use clap::Args;
 use synod_lab_core::{Entry, node_knobs};

@@ -3,7 +3,6 @@
 //! Such a node still takes calls, and its status says that it has left.
 use std::time::Duration;
 
-use anstream::eprintln;
 use anyhow::anyhow;
 use serde_json::Value as Json;
 use synod_protocol::NodeId;

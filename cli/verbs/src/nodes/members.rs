@@ -1,7 +1,6 @@
 //! `synod admin members`: changes the members of a real cluster.
 use std::time::Duration;
 
-use anstream::eprintln;
 use anyhow::anyhow;
 use clap::{Args, Subcommand};
 use synod_runtime::{

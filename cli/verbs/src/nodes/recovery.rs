@@ -4,7 +4,6 @@ use std::{
     time::Duration,
 };
 
-use anstream::{eprintln, println};
 use anyhow::anyhow;
 use bytesize::ByteSize;
 use clap::Subcommand;

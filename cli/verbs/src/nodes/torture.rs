@@ -9,7 +9,6 @@ use std::{
     time::Duration,
 };
 
-use anstream::{eprintln, println};
 use anyhow::anyhow;
 use clap::Args;
 use serde_json::json;

@@ -7,7 +7,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::{eprint, eprintln, println};
 use anyhow::anyhow;
 use serde_json::json;
 use synod_lab_core::commands::shell_quote;

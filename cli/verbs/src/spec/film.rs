@@ -4,7 +4,6 @@
 //! node is inferred: it is an argument of the action whose variables changed, or that a new message names as
 //! its sender.
 
-use anstream::eprintln;
 use serde_json::{Map, Value as Json};
 use synod_film::{Act, Film, Handled};
 use synod_protocol::Violation as Broken;

@@ -4,7 +4,6 @@
 //! for an edited spec are held back until a violation has been printed, or until the end.
 use std::time::{Duration, Instant};
 
-use anstream::{eprintln, print, println};
 use synod_tla::{Model, Report, SpecDir, Verdict};
 
 use super::{

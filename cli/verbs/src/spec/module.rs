@@ -1,7 +1,6 @@
 //! `synod spec My.tla`: checks a module of the user's, which has no expected result.
 use std::{path::Path, time::Instant};
 
-use anstream::{eprintln, print, println};
 use anyhow::anyhow;
 use serde_json::{Value as Json, json};
 use synod_tla::{ActionCall, Module, Partial, Report, TlaError, Verdict, Violation};

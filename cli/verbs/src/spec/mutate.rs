@@ -11,7 +11,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::{eprintln, println};
 use serde_json::json;
 use synod_lab_core::sweep::hunt::run_in_parallel;
 use synod_tla::{Fate, Model, Module, Mutation, Partial, SpecDir, TlaError};

@@ -1,7 +1,6 @@
 //! `synod spec My.tla --simulate`: looks for a violation in random walks through a model.
 use std::{path::Path, time::Instant};
 
-use anstream::println;
 use anyhow::anyhow;
 use serde_json::json;
 use synod_tla::{Module, Partial, Simulation, SpecTest};

@@ -1,7 +1,6 @@
 //! `synod spec My.tla --traces FOLDER`: writes paths through a model as ITF files, for tests in any language.
 use std::path::Path;
 
-use anstream::{eprintln, println};
 use anyhow::anyhow;
 use serde_json::json;
 use synod_tla::{Coverage, Module, Partial, TestError, TlaError};

@@ -1,7 +1,6 @@
 //! Names each option of `synod spec` that the rest of the command line leaves without an effect.
 //!
 //! Scripts may have such a command line, so it gets a warning and still runs.
-use anstream::eprintln;
 
 use super::SpecArgs;
 

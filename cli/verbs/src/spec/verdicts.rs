@@ -1,5 +1,4 @@
 //! Prints the verdict on each property of a spec, as text and as JSON.
-use anstream::{eprintln, println};
 use serde_json::{Value as Json, json};
 use synod_tla::{PropertyVerdict, Report, Status};
 

@@ -103,7 +103,7 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
         .transpose()?;
     let processes: Vec<Process> = [process].into_iter().chain(other.map(|(_, other)| other)).collect();
     for warning in program.warnings(&processes) {
-        anstream::eprintln!("warning: {warning}");
+        eprintln!("warning: {warning}");
     }
 
     let mut limiter = SearchLimiter::new(&args.limits);

@@ -1,7 +1,6 @@
 //! Prints the progress and the result of a job.
 use std::{io::Write as _, path::Path};
 
-use anstream::println;
 use serde_json::json;
 use synod_lab_core::styles;
 use synod_mapreduce_files::{Progress, Report, part_of, scratch_of};
@@ -10,7 +9,7 @@ use super::super::grouped;
 
 /// Redraws the progress line.
 pub(super) fn show(Progress { phase, completed, of }: Progress) {
-    eprint!("\r\x1b[K{phase}: {completed} of {of} tasks");
+    std::eprint!("\r\x1b[K{phase}: {completed} of {of} tasks");
     let _ = std::io::stderr().flush();
 }
 
@@ -19,9 +18,7 @@ pub(super) fn warn_of_temporary_files(out: &Path) {
     let scratch = scratch_of(out);
     if scratch.exists() {
         let scratch = scratch.display();
-        anstream::eprintln!(
-            "warning: the output is complete, but {scratch} could not be deleted; you may delete it"
-        );
+        eprintln!("warning: the output is complete, but {scratch} could not be deleted; you may delete it");
     }
 }
 

@@ -1,7 +1,6 @@
 //! `synod measure --over time`: the counts of each second, averaged over the seeds.
 use std::sync::atomic::Ordering;
 
-use anstream::eprintln;
 use anyhow::anyhow;
 use synod_lab_core::measure::{Plan, over_time};
 

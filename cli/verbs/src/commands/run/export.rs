@@ -4,7 +4,6 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use anstream::eprintln;
 use serde_json::{Value, json};
 use synod_lab_core::{styles::DIM, summary::waiting_call};
 use synod_protocol::Time;

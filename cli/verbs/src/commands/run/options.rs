@@ -1,7 +1,6 @@
 //! Turns the command line into the configuration of a run.
 use std::path::PathBuf;
 
-use anstream::eprintln;
 use anyhow::anyhow;
 use serde_json::Value as Json;
 use synod_lab_core::{

@@ -6,7 +6,6 @@ use std::{
     path::Path,
 };
 
-use anstream::eprintln;
 use anyhow::anyhow;
 use serde_json::json;
 use synod_film::LoggedEvent;
@@ -194,7 +193,7 @@ fn draw(merged: &Merged, chosen: Option<&[u64]>, picture: &Path) -> Result<(), F
     if chosen.is_none() && events.len() < steps {
         let left_out = grouped((steps - events.len()) as u64);
         let steps = grouped(steps as u64);
-        anstream::println!("  {left_out} of {steps} steps are left out: --steps FIRST LAST draws others");
+        println!("  {left_out} of {steps} steps are left out: --steps FIRST LAST draws others");
     }
     Ok(())
 }

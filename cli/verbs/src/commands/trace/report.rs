@@ -1,7 +1,6 @@
 //! The verdict on a program's logs, after notes on all that was guessed, is missing or was not understood.
 use std::collections::BTreeMap;
 
-use anstream::eprintln;
 use synod_lab_core::styles::count;
 
 use super::{

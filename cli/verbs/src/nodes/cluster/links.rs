@@ -10,7 +10,6 @@ use std::{
     time::Duration,
 };
 
-use anstream::println;
 use anyhow::anyhow;
 use clap::{Args, Subcommand};
 use synod_protocol::NodeId;
