@@ -21,6 +21,11 @@ const LOCK: &str = "lock";
 /// The empty file with which Hadoop marks a complete output.
 const SUCCESS: &str = "_SUCCESS";
 
+/// Says whether a folder is the output of a job that still runs, or was killed.
+pub(crate) fn is_unfinished(folder: &Path) -> bool {
+    folder.join(SCRATCH).join(LOCK).exists() && !folder.join(SUCCESS).exists()
+}
+
 /// Returns the path of a part of the output.
 pub fn part_of(out: &Path, part: u32) -> PathBuf {
     out.join(format!("part-{part:05}"))

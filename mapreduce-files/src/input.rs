@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::{error::Error, plan::InputFile};
+use crate::{error::Error, folder::is_unfinished, plan::InputFile};
 
 const STDIN: &str = "-";
 
@@ -113,6 +113,13 @@ impl Folder {
         if !self.listed.insert(fs::canonicalize(folder).map_err(Error::file(folder))?) {
             listing.duplicates += 1;
             return Ok(());
+        }
+
+        if is_unfinished(folder) {
+            let folder = folder.display();
+            return Err(Error::Usage(format!(
+                "{folder}: a job has not finished this output: run it again, or delete the folder"
+            )));
         }
 
         let entries = fs::read_dir(folder).map_err(Error::file(folder))?;

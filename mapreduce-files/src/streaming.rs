@@ -102,7 +102,7 @@ fn shell_operator(command: &str) -> Option<&'static str> {
             (Some(_), _) => {}
             (None, _) => {
                 // A semicolon without a space is more often part of a script for `sed`.
-                let signs = ["||", "|", "&&", ">>", ">", "<", "; "];
+                let signs = ["||", "|", "&&", "& ", ">>", ">", "<", "; "];
                 if let Some(sign) = signs.iter().find(|sign| command[at..].starts_with(**sign)) {
                     return Some(sign.trim_end());
                 }

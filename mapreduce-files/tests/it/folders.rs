@@ -102,6 +102,9 @@ fn a_job_may_follow_one_that_was_killed() {
     assert_snapshot!(redacted(&error), @"[dir]/out: another job writes its output there");
     // Dropping the child kills it.
     drop(job);
+    let next = Options::new([&options.out], folder.path("next"));
+    let error = run_job(&WordCount, &next).expect_err("the parts are missing").to_string();
+    assert!(error.contains("a job has not finished this output"), "{error}");
     // As if it had been killed while its parts got their names.
     folder.write("out/part-00007", "some of the output");
     run_job(&WordCount, &options).expect("it is counted");
