@@ -144,7 +144,7 @@ fn condense(
     Ok(backup)
 }
 
-/// Refuses to overwrite a file that may be a backup of another cluster.
+/// Refuses to overwrite a file that may be a backup of another cluster, or a newer one.
 fn check_replaceable(path: &Path, backup: &Source) -> Result<(), Error> {
     let what = match Source::open(path) {
         Err(why) if path.exists() => format!("may be a backup of another cluster, and cannot be read: {why}"),
@@ -156,12 +156,20 @@ fn check_replaceable(path: &Path, backup: &Source) -> Result<(), Error> {
             have started with empty folders, it may be the only copy of the data"
                 .to_owned()
         }
+        Ok(earlier) if is_newer(&earlier, backup) => {
+            "has writes that the cluster lacks, as after a start from old copies of its folders".to_owned()
+        }
         _ => return Ok(()),
     };
     Err(Error::Setup(format!(
         "{} {what}. It is unchanged; move it away, or name another file",
         path.display()
     )))
+}
+
+fn is_newer(one: &Source, other: &Source) -> bool {
+    let (Some(one), Some(other)) = (&one.manifest.original, &other.manifest.original) else { return false };
+    other.recency.lacks_commits_of(&one.recency)
 }
 
 /// Renames a file durably, and returns its length.
@@ -221,10 +229,22 @@ impl TempFolder {
     fn beside(target: &Path) -> Result<TempFolder, Error> {
         let mut path = target.as_os_str().to_owned();
         path.push(format!(".{}.partial", std::process::id()));
-        // In a container, a command that was killed may have had the same process id.
-        let _ = fs::remove_dir_all(&path);
+        TempFolder::remove_leftovers(target);
         fs::create_dir(&path).map_err(Error::file(target))?;
         Ok(TempFolder(path.into()))
+    }
+
+    /// Removes the folders of killed commands, whose logs have deleted values. A command that still runs fails.
+    fn remove_leftovers(target: &Path) {
+        let folder = target.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        let start = format!("{}.", target.file_name().unwrap_or_default().to_string_lossy());
+        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let process = name.strip_prefix(&start).and_then(|rest| rest.strip_suffix(".partial"));
+            if process.is_some_and(|id| id.parse::<u32>().is_ok()) {
+                let _ = fs::remove_dir_all(entry.path());
+            }
+        }
     }
 }
 

@@ -37,6 +37,11 @@ impl Recency {
         Some([prefixes.map(|prefix| prefix.rank).fold(self.rank, Ord::max), self.rank])
     }
 
+    /// Compares the logs of two nodes that have each answered a linearizable read. Raft gives only a rank.
+    pub fn lacks_commits_of(&self, other: &Recency) -> bool {
+        if self.last == 0 && other.last == 0 { self.rank < other.rank } else { self.last < other.committed }
+    }
+
     /// Returns whether this log certainly has all entries of the other, and more.
     fn extends(&self, other: &Recency) -> bool {
         let has_same_epoch = self.epoch.is_some() && self.epoch == other.epoch;

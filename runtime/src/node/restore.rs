@@ -3,8 +3,8 @@
 //! Four rules keep the new cluster apart from everything else:
 //!
 //! 1. It has another name, so its nodes and clients and those of the old cluster refuse each other.
-//! 2. Each folder keeps a digest of the data, and peers compare it. Two different logs would agree in all
-//!    their terms and indexes.
+//! 2. Each folder keeps a digest of the data and the first term, and peers compare it. Two different logs
+//!    would agree in all their terms and indexes.
 //! 3. A folder is marked as unfinished until its last record is durable, and its node does not start before
 //!    that. All folders are marked before any is filled, because nodes without a folder could begin an empty
 //!    cluster.
@@ -64,6 +64,7 @@ pub fn restore(
     // Each folder is bound to the cluster's initial members, as a text such as `members = [1,2,3]`.
     let no_declared_settings = Default::default();
     let first_members = FirstMembers::new(config, &old.algorithm, node_config, no_declared_settings).text;
+    let term = (salvaged.term / TERMS_PER_CLUSTER + 1).saturating_mul(TERMS_PER_CLUSTER);
 
     let mut marked = Vec::new();
     for Member { id, data, .. } in members {
@@ -76,7 +77,7 @@ pub fn restore(
 
         // The folder's file `meta` gets the digest of rule 2 and the mark of rule 3.
         let mut meta = Meta::read(data, &identity)?;
-        let digest = format!("{:016x}", salvaged.digest);
+        let digest = format!("{:016x}", salvaged.digest ^ term);
         let first_members = first_members.clone();
         let restored = Restored { digest, first_members, is_finished: false };
         meta.restored = Some(restored.clone());
@@ -87,7 +88,6 @@ pub fn restore(
         marked.push((id, data, log, meta, restored));
     }
 
-    let term = (salvaged.term / TERMS_PER_CLUSTER + 1).saturating_mul(TERMS_PER_CLUSTER);
     for (id, data, log, mut meta, restored) in marked {
         seed(log, &salvaged, node_config, *id, term).map_err(|error| {
             let why = std::error::Error::source(&error).map_or(error.to_string(), ToString::to_string);

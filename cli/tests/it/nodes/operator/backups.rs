@@ -193,6 +193,8 @@ fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
     assert_snapshot!(&nodes.fails("admin backup good --config other.toml", 2), @"error: a cluster of abd cannot be backed up or restored by this program. That needs the replicated key-value store, which it has for raft, multipaxos, chain, craq, chain-raft. A build with the feature `algorithms` has it for Multi-Paxos and chains too. For your own state machine, use your own program, with `synod::machine::main` as its `main`");
 
     let good = fs::read(nodes.path("good")).expect("it is there");
+    // The next backup removes what a killed one has left.
+    fs::create_dir(nodes.path("good.1.partial")).expect("it is made");
     let changed = |at: usize, byte: u8| [&good[..at], &[byte], &good[at + 1..]].concat();
     let mut errors = Vec::new();
     for bytes in [
