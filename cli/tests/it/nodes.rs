@@ -248,6 +248,8 @@ fn a_recorded_torture_makes_a_film_and_conforms() {
     assert!(trace.matches("\"crashed\"").count() >= 3);
     keeps_the_contract(&folder.join("run/trace.jsonl"));
     succeeds("trace run/trace.jsonl --html film.html");
+    let mode = |file| std::os::unix::fs::MetadataExt::mode(&folder.join(file).metadata().expect("it exists"));
+    assert_eq!([mode("run/trace.jsonl") & 0o077, mode("film.html") & 0o077], [0, 0]);
     succeeds("lin synod-out/raft-torture-1/history.jsonl");
     if cfg!(feature = "spec") {
         succeeds("conform run/trace.jsonl");

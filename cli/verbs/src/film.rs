@@ -31,6 +31,9 @@ const MAX_TRACE_BYTES: usize = 40_000_000;
 /// This many bytes of a trace are compared with a new run. `synod run` writes a shorter trace in full.
 const COMPARED_BYTES: usize = 4_100_000;
 
+/// The permissions of an ordinary file, before the umask.
+pub(crate) const SHARED: u32 = 0o666;
+
 /// Repeats a run to build its timeline.
 pub(crate) fn of_run(
     entry: &Entry,
@@ -70,8 +73,9 @@ pub(crate) fn read(trace: impl BufRead) -> Result<Film, TraceFileError> {
 }
 
 /// Writes the timeline of a recorded run, and prints the file's name.
-pub(crate) fn of_trace(film: Film, trace: impl BufRead, page: &Path) -> Result<Exit, Failure> {
-    let shown = write(&with_verdict(film, trace), page)?;
+pub(crate) fn of_trace(film: Film, trace: impl BufRead, page: &Path, mode: u32) -> Result<Exit, Failure> {
+    let film = with_verdict(film, trace);
+    let shown = written(page, mode, |out| film.write(out))?;
     print_file_name(page, shown);
     Ok(Exit::Holds)
 }
@@ -130,32 +134,35 @@ pub(crate) fn draw(
     trace: impl BufRead,
     steps: Option<&[u64]>,
     picture: &Path,
+    mode: u32,
 ) -> Result<Exit, Failure> {
     let steps = steps.and_then(|steps| Some((*steps.first()?, *steps.last()?)));
     // A picture of chosen steps goes without the verdict, which is about the whole run.
     let film = if steps.is_some() { film } else { with_verdict(film, trace) };
     let (text, shown) = film.drawn(steps).map_err(Failure::usage)?;
-    save_picture(picture, &text)?;
+    save_picture(picture, &text, mode)?;
     print_file_name(picture, shown);
     Ok(Exit::Holds)
 }
 
 pub(crate) fn write_picture(picture: &Path, text: &str) -> Result<(), Failure> {
-    save_picture(picture, text)?;
+    save_picture(picture, text, SHARED)?;
     println!("wrote {}", picture.display());
     Ok(())
 }
 
 /// # Errors
 /// The file cannot be written, or it exists and is not an SVG.
-pub(crate) fn save_picture(picture: &Path, text: &str) -> Result<(), Failure> {
+pub(crate) fn save_picture(picture: &Path, text: &str, mode: u32) -> Result<(), Failure> {
     if is_neither_html_nor_svg(picture) {
         let picture = picture.display();
         return Err(Failure::usage(anyhow::anyhow!(
             "--svg {picture}: the file exists and is not an SVG; name a new one"
         )));
     }
-    fs::write(picture, text).map_err(|error| unwritable("--svg", picture, &error))
+    create(picture, mode)
+        .and_then(|mut file| file.write_all(text.as_bytes()))
+        .map_err(|error| unwritable("--svg", picture, &error))
 }
 
 /// Adds the data that needs the whole run: its counts for each second, and its verdict.
@@ -217,16 +224,20 @@ fn is_neither_html_nor_svg(page: &Path) -> bool {
 
 /// Writes the page.
 pub(crate) fn write(film: &Film, page: &Path) -> Result<Shown, Failure> {
-    written(page, |out| film.write(out))
+    written(page, SHARED, |out| film.write(out))
 }
 
 /// Writes a file under a temporary name, and renames it when it is finished, so that there is never half a
 /// file.
-fn written<T>(page: &Path, write: impl Fn(&mut BufWriter<File>) -> io::Result<T>) -> Result<T, Failure> {
+fn written<T>(
+    page: &Path,
+    mode: u32,
+    write: impl Fn(&mut BufWriter<File>) -> io::Result<T>,
+) -> Result<T, Failure> {
     check(page)?;
     let partial = partial(page);
     let write = || {
-        let mut out = BufWriter::new(File::create(&partial)?);
+        let mut out = BufWriter::new(create(&partial, mode)?);
         let done = write(&mut out)?;
         out.flush()?;
         fs::rename(&partial, page)?;
@@ -263,10 +274,28 @@ impl TimelineArgs {
             return Ok(());
         };
         let text = found.film(subject);
-        written(page, |out| out.write_all(text.as_bytes()))?;
+        written(page, SHARED, |out| out.write_all(text.as_bytes()))?;
         eprintln!("wrote {}", page.display());
         Ok(())
     }
+}
+
+/// Returns the permissions for a view of this trace. A real recording has stored values, and is private.
+pub(crate) fn mode_like(trace: &Path) -> u32 {
+    #[cfg(unix)]
+    if let Ok(metadata) = fs::metadata(trace) {
+        return std::os::unix::fs::MetadataExt::mode(&metadata) & SHARED | 0o600;
+    }
+    let _ = trace;
+    SHARED
+}
+
+fn create(path: &Path, mode: u32) -> io::Result<File> {
+    let mut options = File::options();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, mode);
+    let _ = mode;
+    options.write(true).create(true).truncate(true).open(path)
 }
 
 fn partial(page: &Path) -> PathBuf {

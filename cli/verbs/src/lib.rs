@@ -210,6 +210,12 @@ fn command() -> Command {
 
 /// Prints the requested help, or the usage error.
 fn print_clap_message(parse_error: &clap::Error) -> Exit {
+    // A usage error quotes the argument, and clap escapes nothing.
+    if env::args_os().any(|word| word.to_string_lossy().contains('\x1b')) && parse_error.use_stderr() {
+        eprint!("{parse_error}");
+        return Exit::Usage;
+    }
+
     match parse_error.print() {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             let _ = writeln!(io::stderr(), "error: the output cannot be printed: {error}");

@@ -178,7 +178,7 @@ fn check_files(args: &LinArgs) -> io::Result<Vec<FileReport>> {
     let mut worker = Worker::start(0)?;
     let mut reports = Vec::new();
     for (index, path) in args.files.iter().enumerate() {
-        bar.set_message(path.display().to_string());
+        bar.set_message(synod_cli_shell::terminal::escape(&path.to_string_lossy()).into_owned());
         if worker.has_ended {
             drop(worker);
             worker = Worker::start(index)?;

@@ -107,9 +107,14 @@ fn a_crdt_counts_a_vote_once_whose_answer_is_lost() {
     });
 
     synod(&cluster.folder, r#"call {"Change":{"Vote":1}} --config far.toml --timeout 2s"#);
-    let has_vote =
-        |id| cluster.prints(&format!(r#"call "Read" --node {id}"#)).replace(' ', "").contains(r#""votes":1"#);
-    assert!(!(has_vote(1) && has_vote(2)));
+    let votes = |id| {
+        let read = cluster.prints(&format!(r#"call "Read" --node {id}"#));
+        serde_json::from_str::<serde_json::Value>(&read).expect("JSON")["Reading"]["votes"]
+            .as_i64()
+            .expect("a number")
+    };
+    // On a slow machine, the call may time out before it is sent.
+    assert!(votes(1) + votes(2) <= 1);
 }
 
 /// The survivor of two nodes can win no election, unless the leader votes for it before it goes.

@@ -171,11 +171,11 @@ fn own_trace(args: &TraceArgs, file: impl BufRead) -> Result<Exit, Failure> {
 
     if let Some(page) = &args.html {
         let film = film::read(file).map_err(unreadable)?;
-        return film::of_trace(film, open(path)?, page);
+        return film::of_trace(film, open(path)?, page, film::mode_like(path));
     }
     if let Some(picture) = &args.svg {
         let film = film::read(file).map_err(unreadable)?;
-        return film::draw(film, open(path)?, args.steps.as_deref(), picture);
+        return film::draw(film, open(path)?, args.steps.as_deref(), picture, film::mode_like(path));
     }
 
     let reader = Reader::new(file).map_err(unreadable)?;

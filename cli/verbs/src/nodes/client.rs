@@ -343,7 +343,8 @@ fn print(outcome: Outcome, operation: &Operation) -> Result<Exit, Failure> {
     };
 
     // A script must get the value exactly as it is stored.
-    let text = if io::stdout().is_terminal() { escape(&text) } else { text.as_str().into() };
+    let text =
+        if io::stdout().is_terminal() { escape(&text.replace('\x1b', r"\u001b")).into_owned() } else { text };
     match writeln!(io::stdout(), "{text}") {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             Err(Failure::environment(anyhow!("stdout: {error}")))

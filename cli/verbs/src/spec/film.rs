@@ -89,7 +89,7 @@ impl<'a> TimelineWriter<'a> {
             eprintln!("wrote {}: {name}", page.display());
         }
         if let Some(picture) = svg {
-            film::save_picture(picture, &film.svg(None).map_err(Failure::usage)?)?;
+            film::save_picture(picture, &film.svg(None).map_err(Failure::usage)?, film::SHARED)?;
             eprintln!("wrote {}: {name}", picture.display());
         }
         Ok(())
