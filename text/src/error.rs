@@ -33,7 +33,7 @@ pub enum TextError {
     /// Two replicas share a number, or one lost its latest changes and resumed.
     /// [`Text::recover_from`](crate::Text::recover_from) saves the edits of both.
     #[error(
-        "{0} is used by two replicas: a different operation has the same id; give each replica its own number"
+        "{0} is used by two replicas: a different operation has the same id; give each replica its own number. To keep both edits, load one copy, and call its `recover_from` with the other"
     )]
     ReplicaUsedTwice(ProcessId),
     /// The operation names a character that this text has never had.
