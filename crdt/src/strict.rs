@@ -118,7 +118,7 @@ impl Position {
 
 type Name = &'static str;
 
-/// How much the type has said about the value that it asks for.
+/// A request says how much the type knows about the value that it asks for.
 #[derive(Clone, Copy, PartialEq)]
 enum Request {
     /// The type knows these fields or variants, and skips any other field openly.

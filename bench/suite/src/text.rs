@@ -26,7 +26,7 @@ pub trait Editor {
     fn new(replica: u64) -> Self;
     fn edit(&mut self, edit: &Edit);
     fn text(&self) -> String;
-    /// Returns the whole history as bytes.
+    /// Returns the history as bytes.
     fn save(&self) -> Vec<u8>;
 }
 

@@ -205,8 +205,8 @@ fn output_folder(args: &TestArgs, test: &Test) -> PathBuf {
 fn print_logs(test: &Test, folder: &Path) {
     for node in &test.nodes {
         let log = fs::read(folder.join(files::LOGS).join(format!("{node}.log"))).unwrap_or_default();
-        String::from_utf8_lossy(&log)
-            .lines()
-            .for_each(|line| drop(writeln!(Escaping(stderr()), "{node}: {line}")));
+        for line in String::from_utf8_lossy(&log).lines() {
+            let _ = writeln!(Escaping(stderr()), "{node}: {line}");
+        }
     }
 }
