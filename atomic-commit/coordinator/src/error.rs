@@ -62,7 +62,7 @@ pub enum Error<E> {
         txn: TxnId,
     },
     /// A resource may lack a commit, and does not answer [`has_committed`](crate::Resource::has_committed).
-    /// It gets no new transactions until [`accept_loss`](crate::Coordinator::accept_loss).
+    /// The resource gets no new transactions until [`accept_loss`](crate::Coordinator::accept_loss).
     #[error(
         "the resource {name:?} may lack the committed transaction {}; check the resource's address and its data, repair what \
          is missing, and then call `accept_loss`. With `has_committed`, the coordinator checks this itself",

@@ -17,12 +17,12 @@ pub fn is_control(letter: char) -> bool {
 pub fn escape(text: &str) -> Cow<'_, str> {
     let mut escaped = String::new();
     let mut done = 0;
-    for (at, control) in text.match_indices(is_control) {
+    for (at, letter) in text.char_indices().filter(|(_, letter)| is_control(*letter)) {
         let is_allowed =
             ["\n", "\r\n", "\t"].iter().chain(&STYLES).any(|start| text[at..].starts_with(start));
-        if let Some(letter) = control.chars().next().filter(|_| !is_allowed) {
+        if !is_allowed {
             escaped += &format!("{}\\u{:04x}", &text[done..at], u32::from(letter));
-            done = at + control.len();
+            done = at + letter.len_utf8();
         }
     }
     if done == 0 { text.into() } else { (escaped + &text[done..]).into() }

@@ -57,9 +57,13 @@ fn placeholders_and_the_real_text_may_come_in_any_order() {
     let (mut text, mut behind) = with_deleted_secret();
     let mut small = copy_of(&text, 3);
     sync_from(&mut behind, &small);
-    text.made_since(0).iter().for_each(|operation| behind.apply(operation).unwrap());
+    for operation in text.made_since(0) {
+        behind.apply(&operation).unwrap();
+    }
     all(&small).iter().for_each(|operation| text.apply(operation).unwrap());
-    text.made_since(0).iter().for_each(|operation| small.apply(operation).unwrap());
+    for operation in text.made_since(0) {
+        small.apply(&operation).unwrap();
+    }
     assert_eq!([text, behind, small].map(|it| it.to_string()), ["pin is gone"; 3]);
 }
 
