@@ -1,17 +1,19 @@
 //! The stable exit codes that the subcommands share. `synod maelstrom` uses Maelstrom's instead.
 use std::process::ExitCode;
 
+use synod_protocol::verdicts::Verdict;
+
 /// How a subcommand ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 #[repr(u8)]
 pub enum Exit {
-    /// Every property that was checked holds.
+    /// All that was asked for was checked, and holds.
     Holds = 0,
     /// A property is violated.
     Violated = 1,
     /// The command line is invalid.
     Usage = 2,
-    /// A budget ran out before there was a verdict.
+    /// Nothing is violated, but a part of the question is unchecked.
     Inconclusive = 3,
     /// The environment failed, such as a folder or an endpoint.
     Environment = 10,
@@ -19,6 +21,16 @@ pub enum Exit {
     Internal = 70,
     /// The user pressed Ctrl-C. The results so far were reported.
     Interrupted = 130,
+}
+
+impl From<&Verdict> for Exit {
+    fn from(verdict: &Verdict) -> Exit {
+        match verdict {
+            Verdict::Holds => Exit::Holds,
+            Verdict::Violated(_) => Exit::Violated,
+            _ => Exit::Inconclusive,
+        }
+    }
 }
 
 impl From<Exit> for ExitCode {
