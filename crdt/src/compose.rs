@@ -261,7 +261,10 @@ pub mod __private {
     pub use serde;
     use serde::{Deserialize, Deserializer, Serialize};
 
-    use crate::{Dot, DotStore, Lattice, marks::Unmarking};
+    use crate::{
+        Dot, DotStore, Lattice,
+        marks::{First, read_marked},
+    };
     pub use crate::{loaded::Loaded, marks::Marking, saved_names::Struct};
 
     /// Tells whether serde can read `T`: the inherent constant hides that of [`NotRead`] only if it can.
@@ -291,7 +294,7 @@ pub mod __private {
         struct Unchecked<T: Derived>(#[serde(deserialize_with = "read")] T);
 
         fn read<'de, T: Derived, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
-            T::read(Unmarking::new(deserializer, T::FIELDS))
+            read_marked(deserializer, First::List, T::FIELDS, |format| T::read(format))
         }
 
         let Unchecked(mut document) = crate::deserialize_strictly(deserializer)?;

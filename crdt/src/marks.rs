@@ -1,15 +1,22 @@
-//! Puts the fields of a struct between two marks in binary formats.
+//! Puts a CRDT between two marks in binary formats, of which the second is a digest of its data.
 //!
-//! A format such as postcard has neither names nor lengths of structs. A program with fewer fields would drop
-//! a newer one, or read it as the next value. With the marks, it fails to find [`END`]. Data of 0.1.3 and
-//! earlier has no marks, and begins with the length of a list where [`BEGIN`] now stands.
+//! A format such as postcard has neither names nor lengths of structs. A program with fewer fields or variants
+//! would drop a newer one, or read it as the next value. With the marks, what it has read gives another digest.
+//! A format with lengths refuses a surplus field itself, and may fill in a missing one, so there the digest is
+//! not compared. Data of 0.1.3 and earlier has no marks, and begins with a list or an option.
 use core::fmt;
 
 use serde::{
     Deserializer, Serialize, Serializer,
     de::{Error, MapAccess, SeqAccess, Visitor},
-    ser::SerializeStruct,
+    ser::{SerializeStruct, SerializeTupleStruct},
 };
+
+mod digest;
+use digest::Digest;
+
+mod list;
+pub(crate) use list::MarkedList;
 
 mod unmarked;
 use unmarked::Unmarked;
@@ -17,8 +24,32 @@ use unmarked::Unmarked;
 type Name = &'static str;
 
 /// No list is this long, so earlier releases refuse marked data.
-const BEGIN: u64 = u32::MAX as u64;
-const END: u32 = 0xc4d7_e2b9;
+const BEFORE_LIST: u64 = u32::MAX as u64;
+/// No option has this tag.
+const BEFORE_OPTION: u8 = u8::MAX;
+
+/// The first value of a struct. The first mark takes its place, and so needs the same width.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum First {
+    List,
+    Option,
+}
+
+enum Mark {
+    Begin(First),
+    End(u32),
+}
+
+/// A mark is a newtype, which formats write as its number. [`Digest`] knows it by its name, and leaves it out.
+impl Serialize for Mark {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Mark::Begin(First::List) => serializer.serialize_newtype_struct(NAMES[0], &BEFORE_LIST),
+            Mark::Begin(First::Option) => serializer.serialize_newtype_struct(NAMES[0], &BEFORE_OPTION),
+            Mark::End(digest) => serializer.serialize_newtype_struct(NAMES[1], digest),
+        }
+    }
+}
 
 /// A format with names has the marks as these fields, which a reader skips.
 pub(crate) const NAMES: [Name; 2] = ["synod.begin", "synod.end"];
@@ -28,12 +59,18 @@ pub(crate) const NAMES: [Name; 2] = ["synod.begin", "synod.end"];
 pub struct Marking<S> {
     inner: S,
     is_binary: bool,
+    first: First,
+    digest: Digest,
 }
 
 impl<S: Serializer> Marking<S> {
     /// Leaves a human-readable format as it is.
     pub fn new(inner: S) -> Self {
-        Marking { is_binary: !inner.is_human_readable(), inner }
+        Marking::before(First::List, inner)
+    }
+
+    pub(crate) fn before(first: First, inner: S) -> Self {
+        Marking { is_binary: !inner.is_human_readable(), inner, first, digest: Digest::new() }
     }
 }
 
@@ -53,14 +90,25 @@ impl<S: Serializer> Serializer for Marking<S> {
     type Ok = S::Ok;
     type Error = S::Error;
     type SerializeStruct = Marking<S::SerializeStruct>;
+    type SerializeTupleStruct = Marking<S::SerializeTupleStruct>;
 
     fn serialize_struct(self, name: Name, len: usize) -> Result<Self::SerializeStruct, S::Error> {
-        let Marking { inner, is_binary } = self;
+        let Marking { inner, is_binary, first, digest } = self;
         let mut inner = inner.serialize_struct(name, if is_binary { len + NAMES.len() } else { len })?;
         if is_binary {
-            inner.serialize_field(NAMES[0], &BEGIN)?;
+            inner.serialize_field(NAMES[0], &Mark::Begin(first))?;
         }
-        Ok(Marking { inner, is_binary })
+        Ok(Marking { inner, is_binary, first, digest })
+    }
+
+    fn serialize_tuple_struct(self, name: Name, len: usize) -> Result<Self::SerializeTupleStruct, S::Error> {
+        let Marking { inner, is_binary, first, digest } = self;
+        let mut inner =
+            inner.serialize_tuple_struct(name, if is_binary { len + NAMES.len() } else { len })?;
+        if is_binary {
+            inner.serialize_field(&Mark::Begin(first))?;
+        }
+        Ok(Marking { inner, is_binary, first, digest })
     }
 
     fn is_human_readable(&self) -> bool {
@@ -80,7 +128,6 @@ impl<S: Serializer> Serializer for Marking<S> {
         SerializeSeq = serialize_seq(len: Option<usize>)
         SerializeMap = serialize_map(len: Option<usize>)
         SerializeTuple = serialize_tuple(len: usize)
-        SerializeTupleStruct = serialize_tuple_struct(name: Name, len: usize)
         SerializeTupleVariant = serialize_tuple_variant(name: Name, index: u32, variant: Name, len: usize)
         SerializeStructVariant = serialize_struct_variant(name: Name, index: u32, variant: Name, len: usize)
     }
@@ -91,28 +138,70 @@ impl<S: SerializeStruct> SerializeStruct for Marking<S> {
     type Error = S::Error;
 
     fn serialize_field<T: Serialize + ?Sized>(&mut self, name: Name, value: &T) -> Result<(), S::Error> {
+        if self.is_binary {
+            self.digest.add(value);
+        }
         self.inner.serialize_field(name, value)
     }
 
     fn end(mut self) -> Result<S::Ok, S::Error> {
         if self.is_binary {
-            self.inner.serialize_field(NAMES[1], &END)?;
+            self.inner.serialize_field(NAMES[1], &Mark::End(self.digest.finish()))?;
         }
         self.inner.end()
     }
 }
 
-/// Wraps the deserializer of a struct that has this many fields, and then its visitor.
-pub(crate) struct Unmarking<T> {
-    inner: T,
-    fields: usize,
-    is_binary: bool,
+impl<S: SerializeTupleStruct> SerializeTupleStruct for Marking<S> {
+    type Ok = S::Ok;
+    type Error = S::Error;
+
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), S::Error> {
+        if self.is_binary {
+            self.digest.add(value);
+        }
+        self.inner.serialize_field(value)
+    }
+
+    fn end(mut self) -> Result<S::Ok, S::Error> {
+        if self.is_binary {
+            self.inner.serialize_field(&Mark::End(self.digest.finish()))?;
+        }
+        self.inner.end()
+    }
 }
 
-impl<'de, D: Deserializer<'de>> Unmarking<D> {
-    pub(crate) fn new(inner: D, fields: usize) -> Self {
-        Unmarking { is_binary: !inner.is_human_readable(), inner, fields }
+/// Reads a struct that has this many fields with `read`, and compares its digest.
+pub(crate) fn read_marked<'de, T: Serialize, D: Deserializer<'de>>(
+    inner: D,
+    first: First,
+    fields: usize,
+    read: impl FnOnce(Unmarking<'_, D>) -> Result<T, D::Error>,
+) -> Result<T, D::Error> {
+    let mut marks = Marks { first, fields, is_binary: !inner.is_human_readable(), digest: None };
+    let value = read(Unmarking { inner, marks: &mut marks })?;
+    if marks.digest.is_some_and(|written| written != Digest::of(&value)) {
+        return Err(differs());
     }
+    Ok(value)
+}
+
+fn differs<E: Error>() -> E {
+    E::custom("the data has other fields or variants than this version of the program")
+}
+
+struct Marks {
+    first: First,
+    fields: usize,
+    is_binary: bool,
+    /// The second mark, once it has been read from a format without lengths.
+    digest: Option<u32>,
+}
+
+/// Wraps the deserializer of a struct, and then its visitor.
+pub(crate) struct Unmarking<'a, T> {
+    inner: T,
+    marks: &'a mut Marks,
 }
 
 macro_rules! forward_reading {
@@ -123,7 +212,7 @@ macro_rules! forward_reading {
     )*};
 }
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for Unmarking<D> {
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for Unmarking<'_, D> {
     type Error = D::Error;
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -132,19 +221,30 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Unmarking<D> {
         names: &'static [Name],
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        let Unmarking { inner, fields, is_binary } = self;
+        let Unmarking { inner, marks } = self;
         // A binary format looks only at the number of names, and reads no more fields than that.
-        let names = if is_binary { &[""; 1_000] } else { names };
-        inner.deserialize_struct(name, names, Unmarking { inner: visitor, fields, is_binary })
+        let names = if marks.is_binary { &[""; 1_000] } else { names };
+        inner.deserialize_struct(name, names, Unmarking { inner: visitor, marks })
+    }
+
+    fn deserialize_tuple_struct<V: Visitor<'de>>(
+        self,
+        name: Name,
+        len: usize,
+        visitor: V,
+    ) -> Result<V::Value, D::Error> {
+        let Unmarking { inner, marks } = self;
+        let len = if marks.is_binary { usize::MAX } else { len };
+        inner.deserialize_tuple_struct(name, len, Unmarking { inner: visitor, marks })
     }
 
     fn is_human_readable(&self) -> bool {
-        !self.is_binary
+        !self.marks.is_binary
     }
 
     forward_reading! {
         deserialize_any() deserialize_seq() deserialize_map() deserialize_option() deserialize_u64()
-        deserialize_newtype_struct(name: Name) deserialize_tuple_struct(name: Name, len: usize)
+        deserialize_newtype_struct(name: Name)
     }
     serde::forward_to_deserialize_any! {
         bool i8 i16 i32 i64 u8 u16 u32 f32 f64 char str string bytes byte_buf unit unit_struct tuple enum
@@ -152,7 +252,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Unmarking<D> {
     }
 }
 
-impl<'de, V: Visitor<'de>> Visitor<'de> for Unmarking<V> {
+impl<'de, V: Visitor<'de>> Visitor<'de> for Unmarking<'_, V> {
     type Value = V::Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -165,21 +265,26 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Unmarking<V> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut fields: A) -> Result<V::Value, A::Error> {
         // A format that stores the number of fields reports it. The others report that of the names, or none.
-        let may_be_marked = fields.size_hint().map_or(self.is_binary, |count| count > self.fields);
+        let Unmarking { inner: visitor, marks } = self;
+        let count = fields.size_hint();
+        let may_be_marked = count.map_or(marks.is_binary, |count| count > marks.fields);
         if !may_be_marked {
-            return self.inner.visit_seq(fields);
+            return visitor.visit_seq(fields);
         }
 
-        let differs = || Error::custom("the data has other fields than this version of the program");
-        let first = fields.next_element()?.ok_or_else(differs)?;
-        if first != BEGIN {
-            return fields
-                .next_element_seed(Unmarked { length: first, visitor: self.inner })?
-                .ok_or_else(differs);
+        let (first, mark) = match marks.first {
+            First::List => (fields.next_element::<u64>()?, BEFORE_LIST),
+            First::Option => (fields.next_element::<u8>()?.map(u64::from), BEFORE_OPTION.into()),
+        };
+        let length = first.ok_or_else(differs)?;
+        if length != mark {
+            return fields.next_element_seed(Unmarked { length, visitor })?.ok_or_else(differs);
         }
-        let value = self.inner.visit_seq(&mut fields)?;
-        if fields.next_element()? != Some(END) {
-            return Err(differs());
+
+        let value = visitor.visit_seq(&mut fields)?;
+        let digest = fields.next_element()?.ok_or_else(differs)?;
+        if count != Some(marks.fields + NAMES.len()) {
+            marks.digest = Some(digest);
         }
         Ok(value)
     }

@@ -2,7 +2,7 @@
 use alloc::vec::Vec;
 use core::hash::{Hash, Hasher};
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, Timestamp};
 
 use crate::{
@@ -10,6 +10,7 @@ use crate::{
     dotted::{compares_its_values, is_itself, is_same},
     lattice::dot_of,
     map::MapValue,
+    marks::{First, Marking, read_marked},
 };
 
 /// A register in which the write with the highest timestamp wins. The others are lost.
@@ -31,11 +32,35 @@ use crate::{
 /// assert_eq!(at_ben.get(), Some(&"Tuesday"));
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(bound(deserialize = "V: Serialize + Deserialize<'de>"))]
+#[derive(Clone, Debug)]
 pub struct LastWriterWins<V> {
-    #[serde(default, deserialize_with = "crate::deserialize_strictly")]
     written: Option<(LamportStamp, V)>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename = "LastWriterWins", bound(deserialize = "W: Default + Serialize + Deserialize<'de>"))]
+struct Stored<W> {
+    #[serde(default, deserialize_with = "crate::deserialize_strictly")]
+    written: W,
+}
+
+impl<V: Serialize> Serialize for LastWriterWins<V> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let stored = Stored { written: &self.written };
+        // An older program may skip a new field only while it is empty, which marks are not.
+        if self.written.is_none() {
+            return stored.serialize(serializer);
+        }
+        stored.serialize(Marking::before(First::Option, serializer))
+    }
+}
+
+impl<'de, V: Serialize + Deserialize<'de>> Deserialize<'de> for LastWriterWins<V> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let Stored { written } =
+            read_marked(deserializer, First::Option, 1, |format| Stored::deserialize(format))?;
+        Ok(LastWriterWins { written })
+    }
 }
 
 impl<V> Default for LastWriterWins<V> {
@@ -150,10 +175,20 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(bound(deserialize = "V: Deserialize<'de>"))]
-pub struct LastWrite<V>(#[serde(deserialize_with = "read_writes")] DotFun<LastWriterWins<V>>);
+#[serde(bound(serialize = "V: Serialize", deserialize = "V: Deserialize<'de>"))]
+pub struct LastWrite<V>(
+    #[serde(serialize_with = "write_unmarked", deserialize_with = "read_writes")] DotFun<LastWriterWins<V>>,
+);
 compares_its_values!(LastWrite);
 dot_store!(LastWrite<V> { 0 } where V: Clone + PartialOrd);
+
+/// The digest of the enclosing [`Causal`] covers the writes.
+fn write_unmarked<V: Serialize, S: Serializer>(
+    writes: &DotFun<LastWriterWins<V>>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(writes.entries().map(|(dot, write)| (dot, Stored { written: &write.written })))
+}
 
 /// The enclosing [`Causal`] looks for unknown fields, so each write need not do that again.
 fn read_writes<'de, V: Deserialize<'de>, D: Deserializer<'de>>(

@@ -128,8 +128,7 @@ impl Rule for FugueRule {
 /// assert_eq!(at_anna, at_ben);
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-#[derive(Clone, Debug, PartialEq, Serialize)]
-#[serde(into = "Vec<(ElementId, Element<V>)>", bound = "V: Clone + Serialize, R: Rule")]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Sequence<V, R> {
     elements: BTreeMap<ElementId, Element<V>>,
     /// The elements sorted by parent and side, for the in-order traversal.

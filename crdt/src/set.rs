@@ -4,20 +4,47 @@
 //! The grow-only set is the standard library's `BTreeSet`: its join is the union.
 use alloc::{collections::BTreeSet, vec::Vec};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use synod_vector_clock::{Dot, ProcessId};
 
-use crate::{Causal, DotMap, DotSet, DotStore, Lattice, dot_store};
+use crate::{
+    Causal, DotMap, DotSet, DotStore, Lattice, dot_store,
+    marks::{First, Marking, read_marked},
+    strict::Checked,
+};
 
 /// A set to which a removed element can never be added again. It needs no dots, because elements identify
 /// themselves.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(bound(deserialize = "E: Serialize + Deserialize<'de>"))]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TwoPhaseSet<E: Ord> {
-    #[serde(deserialize_with = "crate::deserialize_strictly")]
     added: BTreeSet<E>,
-    #[serde(deserialize_with = "crate::deserialize_strictly")]
     removed: BTreeSet<E>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename = "TwoPhaseSet")]
+struct Stored<Set> {
+    added: Set,
+    removed: Set,
+}
+
+impl<E: Ord + Serialize> Serialize for TwoPhaseSet<E> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let stored = Stored { added: &self.added, removed: &self.removed };
+        // An older program may skip a new field only while it is empty, which marks are not.
+        if *self == TwoPhaseSet::default() {
+            return stored.serialize(serializer);
+        }
+        stored.serialize(Marking::new(serializer))
+    }
+}
+
+impl<'de, E: Ord + Serialize + Deserialize<'de>> Deserialize<'de> for TwoPhaseSet<E> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let Stored { added: Checked(added), removed: Checked(removed) } =
+            read_marked(deserializer, First::List, 2, |format| Stored::deserialize(format))?;
+        Ok(TwoPhaseSet { added, removed })
+    }
 }
 
 impl<E: Ord> Default for TwoPhaseSet<E> {

@@ -37,9 +37,8 @@ use tally::Tally;
 ///
 /// # Limits
 ///
-/// * A positional format, such as postcard, has no field names. A [`Causal`](crate::Causal) and a `lattice!`
-///   struct with named fields check that they end where they should. That misses `#[serde(other)]`, and a new
-///   field whose bytes happen to read as the next value.
+/// * A positional format, such as postcard, has no field names. The types of this crate and a `saved`
+///   `lattice!` compare a digest there instead, which this function cannot add to a type of yours.
 /// * A `null` is dropped, so a new `Option` must have the default `None`.
 /// * A hand-written `Lattice` is taken for a struct of CRDTs, so an unknown empty list passes.
 /// * A new field that is a tuple struct is refused even while it is empty.
@@ -64,8 +63,8 @@ fn would_lose<E: Error>(name: &str) -> E {
 }
 
 /// A value that is read by [`deserialize_strictly`].
-#[derive(serde::Deserialize)]
-#[serde(transparent, bound = "T: Serialize + Deserialize<'de>")]
+#[derive(Serialize, serde::Deserialize)]
+#[serde(transparent, bound(deserialize = "T: Serialize + Deserialize<'de>"))]
 pub(crate) struct Checked<T>(#[serde(deserialize_with = "deserialize_strictly")] pub(crate) T);
 
 /// Deserializes a list of CRDTs, each as [`deserialize_strictly`] does.

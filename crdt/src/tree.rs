@@ -16,13 +16,14 @@ use alloc::{
 };
 use core::{iter, ops::Bound};
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
 use crate::{
     CrdtError, DocumentVersion, Lattice,
     lattice::{dot_of, record_latest},
     loaded::Loaded,
+    marks::MarkedList,
     version::Runs,
 };
 
@@ -68,11 +69,7 @@ pub struct Move<N, L> {
 /// assert_eq!(at_anna, at_ben);
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[serde(
-    into = "Vec<(LamportStamp, Move<N, L>)>",
-    bound = "N: Clone + Ord + Serialize, L: Clone + Eq + Serialize"
-)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MovableTree<N: Ord, L> {
     log: BTreeMap<LamportStamp, Move<N, L>>,
     /// Every node that a move names as its child or parent.
@@ -296,13 +293,19 @@ impl<N: Clone + Ord, L: Clone + Eq> From<Vec<(LamportStamp, Move<N, L>)>> for Mo
     }
 }
 
+impl<N: Ord + Serialize, L: Serialize> Serialize for MovableTree<N, L> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        MarkedList(Vec::from_iter(&self.log)).serialize(serializer)
+    }
+}
+
 impl<'de, N, L> Deserialize<'de> for MovableTree<N, L>
 where
     N: Clone + Ord + Serialize + Deserialize<'de>,
     L: Clone + Eq + Serialize + Deserialize<'de>,
 {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let moves: Vec<(LamportStamp, Move<N, L>)> = crate::deserialize_strictly(deserializer)?;
+        let MarkedList::<LamportStamp, Move<N, L>>(moves) = crate::deserialize_strictly(deserializer)?;
         let tree = MovableTree::from(moves);
         Ok(MovableTree { loaded: Loaded::of(&tree.latest), ..tree })
     }

@@ -5,7 +5,7 @@ use super::Causal;
 use crate::{
     CausalContext, DotStore,
     loaded::Loaded,
-    marks::{Marking, Unmarking},
+    marks::{First, Marking, read_marked},
     strict::Checked,
 };
 
@@ -25,7 +25,8 @@ impl<S: Serialize> Serialize for Causal<S> {
 impl<'de, S: DotStore + Serialize + Deserialize<'de>> Deserialize<'de> for Causal<S> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         // The context has the dots of an unknown field too, so skipping that field would remove its data.
-        let written = Written::<Checked<S>, CausalContext>::deserialize(Unmarking::new(deserializer, 2))?;
+        let written: Written<Checked<S>, CausalContext> =
+            read_marked(deserializer, First::List, 2, |format| Written::deserialize(format))?;
         let Written { store: Checked(mut store), context } = written;
 
         // The next update would get a dot that the context lacks, and take the element's place.

@@ -58,6 +58,10 @@ impl<'de, A: SeqAccess<'de>> Deserializer<'de> for Rest<'_, A> {
         visitor.visit_u64(self.length.unwrap_or(0))
     }
 
+    fn deserialize_u8<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, A::Error> {
+        self.deserialize_u64(visitor)
+    }
+
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, A::Error> {
         match self.length {
             Some(0) => visitor.visit_none(),
@@ -75,7 +79,7 @@ impl<'de, A: SeqAccess<'de>> Deserializer<'de> for Rest<'_, A> {
     }
 
     serde::forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 u8 u16 u32 f32 f64 char str string bytes byte_buf unit unit_struct
+        bool i8 i16 i32 i64 u16 u32 f32 f64 char str string bytes byte_buf unit unit_struct
         tuple tuple_struct struct enum identifier ignored_any
     }
 }

@@ -21,11 +21,17 @@ use serde::{
 };
 
 use super::{Element, ElementId, Place, Rule, Sequence, null};
-use crate::{deserialize_strictly, loaded::Loaded};
+use crate::{deserialize_strictly, loaded::Loaded, marks::MarkedList};
+
+impl<V: Serialize, R> Serialize for Sequence<V, R> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        MarkedList(Vec::from_iter(&self.elements)).serialize(serializer)
+    }
+}
 
 impl<'de, V: Serialize + Deserialize<'de>, R: Rule> Deserialize<'de> for Sequence<V, R> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let elements: Vec<(ElementId, Element<V>)> = deserialize_strictly(deserializer)?;
+        let MarkedList::<ElementId, Element<V>>(elements) = deserialize_strictly(deserializer)?;
         let sequence = Sequence::from(elements);
         Ok(Sequence { loaded: Loaded::of(&sequence.latest), ..sequence })
     }

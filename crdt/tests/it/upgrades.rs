@@ -1,10 +1,14 @@
 //! Two versions of a program exchange documents. The older one refuses what it would lose.
+use std::collections::HashSet;
+
 use insta::assert_snapshot;
+use postcard::{from_bytes, to_allocvec};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::json;
 use synod_crdt::{
-    AddWinsSet, Causal, CausalMessage, CrdtError, DotCounter, DotStore, EnableWinsFlag, GCounter, LastWrite,
-    Lattice, MultiValueRegister, ObservedRemoveMap, ProcessId, VersionVector, dot_store, lattice,
+    AddWinsSet, Causal, CausalMessage, CrdtError, DotCounter, DotStore, EnableWinsFlag, Fugue, GCounter,
+    LastWrite, LastWriterWins, Lattice, MovableTree, MultiValueRegister, ObservedRemoveMap, PnCounter,
+    ProcessId, TwoPhaseSet, VersionVector, dot_store, lattice,
     replica::{CrdtMessage, Known},
 };
 
@@ -170,9 +174,9 @@ fn a_replica_refuses_a_new_field_of_its_document() {
 fn a_positional_format_refuses_other_fields() {
     let [untagged, tagged] = untagged_and_tagged();
     for new in [&untagged, &tagged] {
-        let bytes = postcard::to_allocvec(new).expect("plain data");
-        assert_eq!(postcard::from_bytes::<Tasks<NewTask>>(&bytes).as_ref(), Ok(new));
-        postcard::from_bytes::<Tasks<OldTask>>(&bytes).expect_err("the tags would read as the context");
+        let bytes = to_allocvec(new).expect("plain data");
+        assert_eq!(from_bytes::<Tasks<NewTask>>(&bytes).as_ref(), Ok(new));
+        from_bytes::<Tasks<OldTask>>(&bytes).expect_err("the tags would read as the context");
     }
 
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -181,12 +185,83 @@ fn a_positional_format_refuses_other_fields() {
         todo: Causal<AddWinsSet<u8>>,
     }
     lattice!(saved OldLists { todo });
-    let bytes = postcard::to_allocvec(&Lists::default()).expect("plain data");
-    postcard::from_bytes::<OldLists>(&bytes).expect_err("the last field would be dropped");
+    let bytes = to_allocvec(&Lists::default()).expect("plain data");
+    from_bytes::<OldLists>(&bytes).expect_err("the last field would be dropped");
 
     // Two empty fields look like an empty context.
-    let bytes = postcard::to_allocvec(&Causal::<Three>::default()).expect("plain data");
-    postcard::from_bytes::<Causal<EnableWinsFlag>>(&bytes).expect_err("the end mark is missing");
+    let bytes = to_allocvec(&Causal::<Three>::default()).expect("plain data");
+    from_bytes::<Causal<EnableWinsFlag>>(&bytes).expect_err("the end mark is missing");
+}
+
+/// Returns a state of each type that holds this value, in postcard.
+macro_rules! states_with {
+    ($value:expr) => {{
+        let (mut register, mut list, mut tree) =
+            (LastWriterWins::default(), Fugue::default(), MovableTree::default());
+        let (mut two_phase, mut set) = (TwoPhaseSet::default(), Causal::<AddWinsSet<_>>::default());
+        register.write(ANNA, $value).expect("an update");
+        list.insert(ANNA, 0, $value).expect("an update");
+        tree.put(ANNA, 1_u8, 0, $value).expect("an update");
+        let _ = two_phase.add($value);
+        set.update(ANNA, |set, dot| set.add($value, dot)).expect("an update");
+        [
+            to_allocvec(&register),
+            to_allocvec(&list),
+            to_allocvec(&tree),
+            to_allocvec(&two_phase),
+            to_allocvec(&set),
+        ]
+        .map(|bytes| bytes.expect("plain data"))
+    }};
+}
+
+fn which_open<V: Clone + Ord + Serialize + DeserializeOwned>(states: &[Vec<u8>; 5]) -> [bool; 5] {
+    [
+        from_bytes::<LastWriterWins<V>>(&states[0]).is_ok(),
+        from_bytes::<Fugue<V>>(&states[1]).is_ok(),
+        from_bytes::<MovableTree<u8, V>>(&states[2]).is_ok(),
+        from_bytes::<TwoPhaseSet<V>>(&states[3]).is_ok(),
+        from_bytes::<Causal<AddWinsSet<V>>>(&states[4]).is_ok(),
+    ]
+}
+
+#[test]
+fn a_positional_format_refuses_a_stored_value_of_another_shape() {
+    #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    enum OldColour {
+        Red,
+        #[serde(other)]
+        Other,
+    }
+    // A variant is written as its index.
+    assert_eq!(which_open::<OldColour>(&states_with!(0_u32)), [true; 5]);
+    assert_eq!(which_open::<OldColour>(&states_with!(2_u32)), [false; 5]);
+
+    for new_field in 0..4_u8 {
+        assert_eq!(which_open::<(u16,)>(&states_with!((7_u16, new_field))), [false; 5]);
+        // A wider number, and another nesting of the same fields, lose nothing.
+        assert_eq!(which_open::<((u64,), u8)>(&states_with!((7_u16, new_field))), [true; 5]);
+    }
+}
+
+#[test]
+fn a_positional_format_takes_a_hash_set_in_any_order_and_refuses_a_longer_tuple_struct() {
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(remote = "Self")]
+    struct Old(PnCounter, LastWriterWins<Vec<u8>>);
+    lattice!(saved Old { 0, 1 });
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(remote = "Self")]
+    struct New(PnCounter, LastWriterWins<Vec<u8>>, PnCounter);
+    lattice!(saved New { 0, 1, 2 });
+
+    let mut new = New::default();
+    new.1.write(ANNA, Vec::from_iter(0..50)).expect("an update");
+    let bytes = to_allocvec(&new).expect("plain data");
+    assert_eq!(from_bytes(&bytes).as_ref(), Ok(&new));
+    from_bytes::<Old>(&bytes).expect_err("the last field would be dropped");
+    from_bytes::<LastWriterWins<HashSet<u8>>>(&to_allocvec(&new.1).expect("plain data"))
+        .expect("the same elements");
 }
 
 #[derive(Clone, PartialEq, Eq, Serialize)]
