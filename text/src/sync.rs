@@ -12,7 +12,7 @@ use synod_vector_clock::ProcessId;
 use crate::{
     DecodeError, Edit, Operation, Text, TextError,
     encoding::{Input, open, seal, write_number, write_operations},
-    sessions::{Agreement, Session, read_sessions, write_sessions},
+    sessions::{Session, read_sessions, write_sessions},
 };
 
 const SUMMARY: u8 = b'S';
@@ -97,12 +97,8 @@ impl Text {
 
             let they_can_check = held.hashed_from.is_some_and(|from| from <= shared);
             let shared_hash = if they_can_check { self.prefix_hash(agent, shared) } else { None };
-            let (skipped, hash) = match shared_hash {
-                Some(hash) => (shared, Some(hash)),
-                // The receiver cannot compute the hash of all changes, and needs it for later comparisons.
-                None => (vouched_for, self.hash_unless_tagged(agent)),
-            };
-            hashes.extend(hash.filter(|hash| hash.count > 0));
+            let skipped = if shared_hash.is_some() { shared } else { vouched_for };
+            hashes.extend(shared_hash.filter(|hash| hash.count > 0));
             entries.extend(self.history.entries_beyond(agent, skipped).iter().map(|entry| (*entry, skipped)));
         }
         entries.sort_unstable();
@@ -144,14 +140,11 @@ impl Text {
     }
 
     fn merge_and_note(&mut self, news: &News, mut edits: Option<&mut Vec<Edit>>) -> Result<(), TextError> {
-        let mut vouched_for = BTreeMap::new();
         for (author, theirs) in &news.sessions {
             let Some(agent) = self.order.agents.find(*author) else { continue };
-            let Agreement { equal_until, differs_at } = self.sessions.compare(agent, theirs);
-            if differs_at.is_some() {
+            if self.sessions.compare(agent, theirs).differs_at.is_some() {
                 return Err(TextError::ReplicaUsedTwice(*author));
             }
-            vouched_for.insert(*author, u64::from(equal_until));
         }
         for theirs in &news.hashes {
             let agent = self.order.agents.find(theirs.author);
@@ -171,18 +164,6 @@ impl Text {
         for (author, theirs) in &news.sessions {
             self.adopt_sessions(*author, theirs);
         }
-
-        // A hash is adopted only if each change behind it was just compared, or a session vouches for it.
-        let mut first_sent = BTreeMap::new();
-        for operation in &news.operations {
-            first_sent.entry(operation.replica).or_insert(operation.after);
-        }
-        for hash in &news.hashes {
-            let skipped = first_sent.get(&hash.author).copied().unwrap_or(hash.count.into());
-            if skipped <= vouched_for.get(&hash.author).copied().unwrap_or(0) {
-                self.learn(*hash);
-            }
-        }
         Ok(())
     }
 
@@ -191,16 +172,6 @@ impl Text {
         if let Some(agent) = self.order.agents.find(author) {
             self.sessions.adopt(agent, theirs, self.history.known(agent));
         }
-    }
-
-    /// Returns the hash of all of an author's changes, for a copy that cannot compute it. A hash lets its
-    /// reader test guesses of deleted text, so there is none where a session can stand in for it.
-    pub(crate) fn hash_unless_tagged(&self, agent: u32) -> Option<PrefixHash> {
-        let count = self.history.known(agent);
-        if self.sessions.tagged(agent).end == count {
-            return None;
-        }
-        self.prefix_hash(agent, count)
     }
 
     fn prefix_hash(&self, agent: u32, count: u32) -> Option<PrefixHash> {

@@ -41,7 +41,14 @@ fn neither_a_file_nor_a_message_has_the_deleted_text_or_its_hash() {
         text.insert(0, secret).unwrap();
         text.delete(4..8).unwrap();
         let news = text.news_for(&Text::new(ProcessId(2)).summary());
-        (text.save(), news.to_bytes(), all(&text), text.news_for(&copy_of(&text, 2).summary()))
+
+        // This copy has heard each key press, and no session.
+        let mut listener = Text::new(ProcessId(3));
+        for operation in text.made_since(0) {
+            listener.apply(&operation).unwrap();
+        }
+        let relayed = (listener.save(), listener.news_for(&Text::new(ProcessId(2)).summary()));
+        (text.save(), news.to_bytes(), all(&text), text.news_for(&copy_of(&text, 2).summary()), relayed)
     };
     assert_eq!(written("pin 4711"), written("pin 0815"));
 }
