@@ -267,7 +267,15 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Strict<'_, V> {
     forward_texts! { visit_str(&str) visit_borrowed_str(&'de str) visit_string(String) }
     forward_readers! {
         visit_some(Deserializer) visit_newtype_struct(Deserializer)
-        visit_seq(SeqAccess) visit_map(MapAccess) visit_enum(EnumAccess)
+        visit_map(MapAccess) visit_enum(EnumAccess)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, elements: A) -> Result<V::Value, A::Error> {
+        if self.position == Position::Value {
+            self.tally.note_value();
+        }
+        self.tally.note_list(self.request);
+        self.inner.visit_seq(around!(elements, self))
     }
 }
 
@@ -335,7 +343,8 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Strict<'_, A> {
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, A::Error> {
         self.inner.newtype_variant_seed(around!(seed, self))
     }
-    fn tuple_variant<V: Visitor<'de>>(self, len: usize, visitor: V) -> Result<V::Value, A::Error> {
+    fn tuple_variant<V: Visitor<'de>>(mut self, len: usize, visitor: V) -> Result<V::Value, A::Error> {
+        self.request = Request::Typed(&[]);
         self.inner.tuple_variant(len, around!(visitor, self))
     }
     fn struct_variant<V: Visitor<'de>>(

@@ -4,6 +4,7 @@
 //! `#[serde(other)]` replaces a variant. So the names and texts in such places are counted, and the value is
 //! written again: each of them must come back.
 use alloc::{borrow::Cow, collections::BTreeMap, string::String, vec::Vec};
+use core::ptr;
 
 use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use synod_protocol_codec as codec;
@@ -35,6 +36,9 @@ pub(super) struct Tally {
     fields: Counts,
     /// The buffered strings, because any of them may be the tag of a variant.
     texts: Counts,
+    /// The fields of each kind of struct that came as a list, and how often it came. The output has these names,
+    /// which must not stand in for lost ones.
+    unnamed: Vec<(&'static [&'static str], usize)>,
 }
 
 /// A field whose value is being read.
@@ -54,6 +58,14 @@ impl Tally {
             self.last_text.push_str(text);
         } else if request == Request::Any && !is_number(text) {
             count(&mut self.texts, String::from(text).into(), true);
+        }
+    }
+
+    pub(super) fn note_list(&mut self, request: Request) {
+        let Request::Typed(names @ [_, ..]) = request else { return };
+        match self.unnamed.iter_mut().find(|(other, _)| ptr::eq(*other, names)) {
+            Some((_, times)) => *times += 1,
+            None => self.unnamed.push((names, 1)),
         }
     }
 
@@ -96,7 +108,14 @@ impl Tally {
         }
         let mut bytes = Vec::new();
         codec::write(&mut bytes, value);
-        let Output(output) = codec::read_compact(&bytes).ok()?;
+        let Output(mut output) = codec::read_compact(&bytes).ok()?;
+        for (names, times) in &self.unnamed {
+            for name in *names {
+                if let Some(count) = output.fields.get_mut(*name) {
+                    count.times = count.times.saturating_sub(*times);
+                }
+            }
+        }
 
         // The fields inside a lost one are lost too, but end before it.
         let lost_field = lacking(&self.fields, &output.fields).max_by_key(|name| self.fields[*name].ended);

@@ -264,6 +264,26 @@ fn a_positional_format_takes_a_hash_set_in_any_order_and_refuses_a_longer_tuple_
         .expect("the same elements");
 }
 
+/// MessagePack writes a struct as a list, and one with a flattened field as a map. JSON reads both forms too.
+#[test]
+fn a_field_of_a_struct_without_names_does_not_stand_in_for_a_lost_one() {
+    #[derive(Serialize, Deserialize)]
+    struct Named {
+        title: u8,
+    }
+    #[derive(Serialize, Deserialize)]
+    struct Flat {
+        #[serde(flatten)]
+        named: Named,
+    }
+    let opens = |flat| {
+        let state = json!({"written": [[1, 1], [[7], flat]]});
+        serde_json::from_value::<LastWriterWins<(Named, Flat)>>(state).is_ok()
+    };
+    assert!(opens(json!({"title": 7})));
+    assert!(!opens(json!({"title": 7, "time": 8})), "the stamp has a field `time` too");
+}
+
 #[derive(Clone, PartialEq, Eq, Serialize)]
 struct Three(EnableWinsFlag, EnableWinsFlag, EnableWinsFlag);
 dot_store!(Three { 0, 1, 2 });
