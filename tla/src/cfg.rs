@@ -23,7 +23,13 @@ pub(crate) const SECTIONS: &[&str] = &[
     "ALIAS",
     "POSTCONDITION",
     "POSTCONDITIONS",
+    "_POSSIBLE",
+    "_PERIODIC",
+    "_RL_REWARD",
 ];
+
+/// TLC also checks the formulas of these sections, which get no line in a report.
+pub(crate) const OTHER_CHECKS: [&str; 3] = ["POSTCONDITION", "POSTCONDITIONS", "_POSSIBLE"];
 
 /// Returns the text of a file, with Unix line ends.
 pub(crate) fn read_text(path: &Path) -> io::Result<String> {
@@ -63,6 +69,10 @@ fn tokens(cfg: &str) -> impl Iterator<Item = (&str, Lexeme)> {
         *section = SECTIONS.iter().find(|it| **it == token.text).unwrap_or(section);
         Some((*section, token))
     })
+}
+
+pub(crate) fn has_section(cfg: &str, keywords: &[&str]) -> bool {
+    tokens(cfg).any(|(section, _)| keywords.contains(&section))
 }
 
 fn is_property_section(section: &str) -> bool {
@@ -105,6 +115,7 @@ mod tests {
     #[test]
     fn properties_are_told_from_the_rest() {
         let cfg = "SPECIFICATION Spec \\* PROPERTY Not\nINVARIANTS A\n  B\nCONSTANTS RM = {r1, r2} X <- Y\nPROPERTY C";
+        assert_eq!(checked_properties("INVARIANT A _POSSIBLE B").count(), 1);
         assert_eq!(
             checked_properties(cfg).collect::<Vec<_>>(),
             [("INVARIANTS", "A"), ("INVARIANTS", "B"), ("PROPERTY", "C")]

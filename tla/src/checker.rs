@@ -2,10 +2,10 @@
 //!
 //! The built-in engine is this crate's own parser (`translate`) and `search`. It ends as `Unfinished` at a
 //! limit, at a mistake in the spec, or at a construct that it does not support.
-use std::{thread, time::Instant};
+use std::{mem, thread, time::Instant};
 
 use crate::{
-    Engine, Model, Module, NoVerdict, Options, Report, SpecDir, TlaError,
+    Engine, Model, Module, NoVerdict, Options, Report, SpecDir, TlaError, Verdict,
     eval::{Limit, Limits},
     module::texts_from,
     search::{Unfinished, search},
@@ -26,9 +26,9 @@ pub(crate) fn check_in_spec_dir(
 ) -> Result<Report, Box<NoVerdict>> {
     let checks_deadlock = options.checks_deadlock && specs.checks_deadlock(model);
     let deadline = Instant::now().checked_add(options.timeout);
-    let run_tlc = || tlc::run(specs, model, tlc::Settings { checks_deadlock, deadline });
+    let run_tlc = || Ok(tlc::run(specs, model, tlc::Settings { checks_deadlock, deadline })?);
     if options.engine == Some(Engine::Tlc) {
-        return Ok(run_tlc()?);
+        return run_tlc();
     }
     check_with_built_in_engine(&specs.module(model), checks_deadlock, options)
         .or_else(|why| fall_back_to_tlc(why, &specs.module(model), &model.cfg, options, run_tlc))
@@ -43,7 +43,7 @@ pub(crate) fn check_module(
     let deadline = Instant::now().checked_add(options.timeout);
     let run_tlc = || tlc::check(module, tlc::Settings { checks_deadlock, deadline });
     if options.engine == Some(Engine::Tlc) {
-        return Ok(run_tlc()?);
+        return run_tlc();
     }
     check_with_built_in_engine(module, checks_deadlock, options)
         .or_else(|why| fall_back_to_tlc(why, module, &module.cfg.display().to_string(), options, run_tlc))
@@ -60,13 +60,27 @@ fn check_with_built_in_engine(
     });
     let threads = options.threads.or(thread::available_parallelism().ok()).map_or(1, usize::from);
     with_a_deep_stack(&module.tla, || {
-        let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
+        let mut model = translate(&module.tla, &module.cfg, Purpose::Model)?;
         let suits_tlc = !model.spec.liveness.is_empty() && model.reductions().is_none();
         let states = if has_tlc && suits_tlc { STATES_BEFORE_TLC } else { usize::MAX };
         let limits =
             Limits { states, time: options.timeout, threads, progress, ..Limits::of_memory(options.memory) };
-        let mut report = search(&model, checks_deadlock, limits)?;
+        let began = Instant::now();
+        let mut report = search(&model, checks_deadlock, limits.clone())?;
         report.warnings.extend(warnings(&model));
+
+        // Such a property passes only if it also holds as an invariant, which its author may have meant.
+        if report.outcome.verdict == Verdict::Holds && !model.predicate_properties.is_empty() {
+            model.spec.invariants = mem::take(&mut model.predicate_properties);
+            model.spec.liveness.clear();
+            let limits = Limits { time: limits.time.saturating_sub(began.elapsed()), ..limits };
+            if let Verdict::Violated(name) = search(&model, checks_deadlock, limits)?.outcome.verdict {
+                report.gap = Some(format!(
+                    "the PROPERTY {name} holds in the initial states, and not in all; write `INVARIANT {name}`"
+                ));
+            }
+        }
+
         report.notes.extend(model.notes);
         // The count of evaluation steps (`work`) depends on how threads are scheduled. Clearing it keeps
         // reports reproducible.
@@ -76,16 +90,11 @@ fn check_with_built_in_engine(
 
 /// Returns the warnings that the built-in engine finds before it searches.
 pub(crate) fn warnings(model: &TranslatedModel) -> Vec<String> {
-    let constrains_liveness =
-        !model.spec.liveness.is_empty() && model.constraints.len() + model.action_constraints.len() > 0;
-    let warning = "a constraint cuts behaviours short, so a violation of liveness may go unnoticed";
-    model
-        .warnings
-        .iter()
-        .chain(&model.own_warnings)
-        .cloned()
-        .chain(constrains_liveness.then(|| warning.into()))
-        .collect()
+    let mut warnings = [&model.warnings[..], &model.own_warnings].concat();
+    if !model.spec.liveness.is_empty() && model.has_constraints() {
+        warnings.push("liveness is checked only in the behaviours that stay within the constraints".into());
+    }
+    warnings
 }
 
 /// Runs TLC after the built-in engine has given up. If TLC is unwanted or missing, the built-in engine's
@@ -95,7 +104,7 @@ fn fall_back_to_tlc(
     module: &Module,
     cfg: &str,
     options: &Options,
-    run_tlc: impl FnOnce() -> Result<Report, TlaError>,
+    run_tlc: impl FnOnce() -> Result<Report, Box<NoVerdict>>,
 ) -> Result<Report, Box<NoVerdict>> {
     // A size limit is no reason to let TLC check liveness with a SYMMETRY or a VIEW.
     let is_unsound_in_tlc = matches!(why, Unfinished::Limit(..))
@@ -106,24 +115,30 @@ fn fall_back_to_tlc(
         return Err(why.into_no_verdict(cfg, None));
     }
 
-    match (run_tlc(), why) {
-        (Ok(report), Unfinished::SpecError(spec_error, _)) => {
-            Ok(Report { refusal: Some(spec_error.refusal()), ..report })
-        }
-        (Ok(report), Unfinished::Limit(_, states, at)) => {
+    let of_tlc = match run_tlc() {
+        Ok(report) => {
             // A refusal says what the built-in engine does not support, and so why TLC took over.
-            let too_large = at.unsupported(format!("a model this large: it stopped after {states} states"));
-            Ok(Report { refusal: Some(too_large.refusal()), ..report })
+            let cause = match why {
+                Unfinished::SpecError(spec_error, _) => spec_error,
+                Unfinished::Limit(_, states, at) => {
+                    at.unsupported(format!("a model this large: it stopped after {states} states"))
+                }
+            };
+            return Ok(Report { refusal: Some(cause.refusal()), ..report });
         }
-        (Err(TlaError::NoTlc { why: missing }), why) => Err(why.into_no_verdict(cfg, Some(missing))),
+        Err(no_verdict) => no_verdict,
+    };
+
+    match (&of_tlc.error, why) {
+        (TlaError::NoTlc { why: missing }, why) => Err(why.into_no_verdict(cfg, Some(missing.clone()))),
         // Both engines reject the module, and the built-in one may have a suggestion.
-        (Err(error), Unfinished::SpecError(mut mistake, known)) if mistake.is_invalid => {
+        (error, Unfinished::SpecError(mut mistake, known)) if mistake.is_invalid => {
             if known.expression.is_none() {
                 mistake.what = format!("{}\n{error}", mistake.what);
             }
             Err(Unfinished::SpecError(mistake, known).into_no_verdict(cfg, None))
         }
-        (Err(error), _) => Err(error.into()),
+        _ => Err(of_tlc),
     }
 }
 
@@ -153,13 +168,9 @@ impl Unfinished {
             Unfinished::SpecError(spec_error, known) => {
                 NoVerdict { error: spec_error.error(no_tlc), known: *known }.into()
             }
-            Unfinished::Limit(limit, distinct, _) => TlaError::LimitReached {
-                engine: Engine::TlaChecker,
-                cfg: cfg.into(),
-                limit: limit.name(),
-                distinct,
+            Unfinished::Limit(limit, distinct, _) => {
+                TlaError::LimitReached { engine: Engine::TlaChecker, cfg: cfg.into(), limit, distinct }.into()
             }
-            .into(),
         }
     }
 }

@@ -3,7 +3,7 @@ use std::fmt;
 
 use serde::Deserialize;
 
-use crate::{Model, Options, Outcome, SpecDir, TlaError, checker};
+use crate::{Model, Options, Outcome, SpecDir, TlaError};
 
 /// A model checker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
@@ -33,9 +33,7 @@ impl Engine {
     /// # Errors
     /// There is no verdict: the spec is wrong, the engine warned or gave up, or it is not installed.
     pub fn run(self, specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
-        checker::check_in_spec_dir(specs, model, &Options::default().engine(Some(self)))
-            .map(|report| report.outcome)
-            .map_err(|no_verdict| no_verdict.error)
+        specs.check(model, &Options::default().engine(Some(self))).map(|report| report.outcome)
     }
 }
 

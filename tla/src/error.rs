@@ -3,7 +3,7 @@ use std::{io, path::PathBuf};
 
 use thiserror::Error;
 
-use crate::{Engine, Refusal};
+use crate::{Engine, Limit, Refusal};
 
 /// Why there is no verdict. Such an error must never be taken for a verdict.
 #[derive(Debug, Error)]
@@ -35,16 +35,24 @@ pub enum TlaError {
         why: String,
     },
     /// The search stopped before it covered the whole model.
-    #[error("{engine} stopped at a limit ({limit}) in {cfg}, after {distinct} states: there is no verdict")]
+    #[error("{engine} stopped at a limit ({}) in {cfg}, after {distinct} states: there is no verdict", .limit.name())]
     LimitReached {
         /// The engine that has stopped. The other has different limits.
         engine: Engine,
         /// The name of the model.
         cfg: String,
-        /// A phrase for people, which programs should not match on.
-        limit: &'static str,
+        /// The resource that ran out.
+        limit: Limit,
         /// The number of distinct states until then.
         distinct: u64,
+    },
+    /// No violation was found, but the check leaves a part of the question open.
+    #[error("{}: there is no verdict, because {why}", .path.display())]
+    Inconclusive {
+        /// The module or the cfg that is the cause.
+        path: PathBuf,
+        /// The reason, and then the remedy.
+        why: String,
     },
     /// A file operation failed.
     #[error("{path}: {source}; check the permissions and the free disk space")]

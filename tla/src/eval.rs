@@ -15,7 +15,8 @@ use crate::{
 };
 
 mod meter;
-pub(crate) use meter::{Budget, Limit, Limits};
+pub use meter::Limit;
+pub(crate) use meter::{Budget, Limits};
 mod machine;
 pub(crate) use machine::{EvalResult, Machine, Stop, invalid, note_printed, undefined};
 mod values;

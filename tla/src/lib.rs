@@ -20,7 +20,7 @@
 //!
 //! # What the expected results guarantee
 //!
-//! 1. A model that *holds* was explored to its end: any limit reached, and any warning, is an error.
+//! 1. A model that *holds* was explored to its end: a limit, or any other gap in the check, is an error.
 //! 2. Its exact number of distinct states is pinned, and the depth of its graph. A spec that is changed by
 //!    accident, in its guards or in its bounds, has another number.
 //! 3. A witness (`wit_*`) must be violated: it says that something interesting never happens. A bug (`bug_*`)
@@ -84,6 +84,7 @@ mod expr;
 mod value;
 mod json;
 mod eval;
+pub use eval::Limit;
 mod store;
 mod search;
 mod liveness;

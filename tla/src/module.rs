@@ -10,8 +10,11 @@ use crate::{
     Engine, NoVerdict, Partial, Report, Status, TlaError, Verdict, Violation, cfg, checker,
     eval::Limit,
     pluscal, report, toolbox,
-    translate::{Purpose, imports, translate},
+    translate::{Purpose, imports, lexemes, translate},
 };
+
+const CFG_IN_MODULE: &str =
+    "a cfg inside a module is not supported, so move the lines below `---- CONFIG` into a .cfg file";
 
 /// A TLA+ module and the cfg to check it with.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,6 +108,12 @@ impl Module {
         if !tla.is_file() {
             return Err(bad("there is no such file".into()));
         }
+        if cfg.is_some_and(|cfg| cfg.ends_with(".tla")) {
+            return Err(bad(CFG_IN_MODULE.into()));
+        }
+        if toolbox::is_launch_file(tla) || cfg.is_some_and(|cfg| toolbox::is_launch_file(cfg.as_ref())) {
+            return Err(bad(toolbox::NEEDS_FOLDER.into()));
+        }
 
         let folder = folder_of(tla);
         let name = tla.file_stem().unwrap_or_default().to_string_lossy();
@@ -134,6 +143,10 @@ impl Module {
             format!("name one with --cfg: {}", its_own.join(", "))
         } else if beside(&format!("MC{name}.tla")).is_file() {
             format!("check its model, {}", beside(&format!("MC{name}.tla")).display())
+        } else if cfg::read_text(tla).is_ok_and(|text| text.contains("-- CONFIG ")) {
+            CFG_IN_MODULE.to_owned()
+        } else if tla.with_extension("toolbox").is_dir() {
+            toolbox::NEEDS_FOLDER.to_owned()
         } else if cfgs.is_empty() {
             "write one with lines such as `SPECIFICATION Spec` and `INVARIANT TypeOK`".to_owned()
         } else {
@@ -158,7 +171,7 @@ impl Module {
     ///
     /// # Errors
     /// The module has a mistake. Or the built-in engine refuses it or reaches its memory limit, and TLC is
-    /// missing or not selected.
+    /// missing or not selected. Or the check is [inconclusive](TlaError::Inconclusive).
     pub fn check(&self, engine: Option<Engine>) -> Result<Report, TlaError> {
         self.check_with(&Options::default().engine(engine))
     }
@@ -179,8 +192,44 @@ impl Module {
     pub fn check_or_explain(&self, options: &Options) -> Result<Report, Box<NoVerdict>> {
         let checks_deadlock = options.checks_deadlock && self.deadlock_setting().unwrap_or(true);
         self.run_and_complete_report(checks_deadlock, || {
-            checker::check_module(self, checks_deadlock, options)
+            let mut report = checker::check_module(self, checks_deadlock, options)?;
+            // A model of a spec directory needs no property, since its number of states is compared.
+            report.gap = report.gap.or(self.why_nothing_is_checked(checks_deadlock, report.outcome.distinct));
+            Ok(report)
         })
+    }
+
+    /// Returns the reason if nothing could have failed in a search of this many states.
+    fn why_nothing_is_checked(&self, checks_deadlock: bool, states: u64) -> Option<String> {
+        let cfg = self.cfg_text().ok()?;
+        if cfg::checked_properties(&cfg).next().is_some() || cfg::has_section(&cfg, &cfg::OTHER_CHECKS) {
+            return None;
+        }
+
+        // The Toolbox evaluates assumptions in a model whose initial predicate is false.
+        let has_behaviours =
+            cfg::has_section(&cfg, &["INIT", "SPECIFICATION"]) && !toolbox::is_saved(&self.cfg);
+        let why = match states {
+            0 if has_behaviours => {
+                "no state satisfies the initial predicate and the constraints; correct them"
+            }
+            0 if self.mentions(&["ASSUME", "ASSUMPTION"]) => return None,
+            1.. if checks_deadlock || self.mentions(&["Assert"]) => return None,
+            _ => "nothing was checked; add an INVARIANT or a PROPERTY to the cfg",
+        };
+        Some(why.into())
+    }
+
+    /// Returns whether this module, or one that it imports, has one of these words outside a comment.
+    pub(crate) fn mentions(&self, words: &[&str]) -> bool {
+        let mut all = texts_from(&self.tla).into_iter().flat_map(|(_, text)| lexemes(&text));
+        all.any(|lexeme| words.contains(&&*lexeme.text))
+    }
+
+    /// Makes sure that the TLA+ to check is the spec that the user edits, and returns the warnings about it.
+    pub(crate) fn check_sources(&self) -> Result<Vec<String>, TlaError> {
+        toolbox::check_copies(&self.tla)?;
+        pluscal::warnings(&self.tla)
     }
 
     /// An error has no room for what the translation found, so the module is translated again.
@@ -188,21 +237,21 @@ impl Module {
         let cfg = self.cfg_text().unwrap_or_default();
         let all_unchecked = |reason: &str| report::not_checked(report::properties(&cfg), reason);
         let TlaError::LimitReached { limit, distinct, .. } = error else {
-            return Partial {
-                verdicts: all_unchecked("the check ended with an error"),
-                ..Partial::default()
-            };
+            let is_inconclusive = matches!(error, TlaError::Inconclusive { .. });
+            let reason =
+                if is_inconclusive { "the check is inconclusive" } else { "the check ended with an error" };
+            return Partial { verdicts: all_unchecked(reason), ..Partial::default() };
         };
 
         let mut verdicts =
-            all_unchecked(&format!("the search reached its {limit} limit after {distinct} states"));
+            all_unchecked(&format!("the search reached its {} limit after {distinct} states", limit.name()));
         let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model) else {
             return Partial { verdicts, ..Partial::default() };
         };
 
         // Liveness is checked only after all states have proved safe. So if that check ran out of memory, the
         // safety properties hold.
-        if *limit == Limit::LivenessMemory.name() {
+        if *limit == Limit::LivenessMemory {
             let why = format!(
                 "all {distinct} states were searched, and only the check of liveness ran out of memory"
             );
@@ -222,9 +271,10 @@ impl Module {
         let warnings = [checker::warnings(&model), pluscal::warnings(&self.tla).unwrap_or_default()].concat();
         let mut notes = model.notes.clone();
         if let Some(reductions) = model.reductions()
-            && *limit == Limit::LivenessMemory.name()
+            && *limit == Limit::LivenessMemory
         {
-            notes.push(format!("liveness needs all states without {reductions}, which would make it unsound; --engine tlc takes that risk"));
+            notes
+                .push(format!("liveness needs all states without {reductions}, which would make it unsound"));
         }
         Partial { verdicts, notes, warnings, ..Partial::default() }
     }
@@ -251,7 +301,7 @@ impl Module {
         run: impl FnOnce() -> Result<Report, Box<NoVerdict>>,
     ) -> Result<Report, Box<NoVerdict>> {
         let cfg = self.cfg_text()?;
-        let warnings = pluscal::warnings(&self.tla)?;
+        let warnings = self.check_sources()?;
         let mut report = Report { checks_deadlock, ..run()? };
 
         // TLC passes a model without states. The built-in engine has already refused it.
@@ -266,22 +316,8 @@ impl Module {
         }
 
         report.assign_verdicts(&cfg);
-        if report.engine == Engine::Tlc
-            && let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model)
-        {
-            if let Some(reductions) = model.reductions()
-                && !model.spec.liveness.is_empty()
-            {
-                report.warnings.push(format!(
-                    "TLC uses {reductions} for liveness too, which can hide or invent a violation"
-                ));
-            }
-            report.warnings.extend(model.warnings);
-        }
-
         report.warnings.extend(warnings);
-        report.warnings.extend(toolbox::outdated_copies(&self.tla));
-        Ok(report)
+        report.decide(&self.cfg)
     }
 
     /// Returns whether to look for deadlocks, if the cfg or the Toolbox's settings say so.

@@ -12,7 +12,6 @@ use crate::{
     Module, Mutant, Options, Report, SpecDir, TlaError, Verdict, cfg,
     eval::{Limit, Limits},
     module::folder_of,
-    pluscal,
     search::{Unfinished, search},
     translate::{ParsedModules, SpecError, TranslatedModel, with_a_deep_stack},
 };
@@ -119,7 +118,7 @@ impl Mutation {
         let mut models = Vec::new();
         let memory = options.memory;
         for module in modules {
-            pluscal::warnings(&module.tla)?;
+            module.check_sources()?;
             let text = module.cfg_text()?;
             let name = module.cfg.display().to_string();
             let refuse = |why: String| TlaError::BadModule { path: module.cfg.clone(), why };
@@ -144,6 +143,7 @@ impl Mutation {
                 }
             })?;
 
+            let report = report.decide(&module.cfg).map_err(|no_verdict| no_verdict.error)?;
             let is_witness = module.cfg.file_stem().is_some_and(|it| it.to_string_lossy().contains(".wit_"));
             match (&report.outcome.verdict, is_witness) {
                 (Verdict::Violated(it), false) => {
@@ -226,6 +226,9 @@ impl Mutation {
             };
 
             match report {
+                Ok(Report { gap: Some(why), outcome, .. }) if outcome.verdict == Verdict::Holds => {
+                    limit = limit.or(Some(format!("in {name}, {why}")));
+                }
                 Ok(Report { outcome, steps, .. }) => match outcome.verdict {
                     Verdict::Violated(_) if model.is_witness => witness_is_reachable = true,
                     Verdict::Holds if model.is_witness => {

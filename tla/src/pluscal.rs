@@ -2,21 +2,22 @@
 //! engine reads.
 //!
 //! The translator records two checksums: one of its printed syntax tree, and one of the translation. The
-//! submodules reproduce that tree, except for procedures, added labels and renamed symbols.
+//! submodules reproduce that tree, except for procedures, added labels and renamed symbols. For those, the
+//! translator itself runs on a copy.
 mod tokens;
 mod parse;
 mod print;
 
 use std::path::Path;
 
-use crate::{TlaError, module::texts_from, tlc};
+use crate::{TlaError, module::texts_from, tlc, translate::layout};
 use print::Printer;
 
 /// Returns a warning for each algorithm in a module, or in one that it extends or instantiates. An algorithm
-/// gets none if both checksums prove its translation current.
+/// gets none if its translation proves current.
 ///
 /// # Errors
-/// A translation is missing, or its checksums prove it stale.
+/// A translation is missing or stale, or it has a checksum and may be stale.
 pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
     let mut warnings = Vec::new();
     for (file, text) in texts_from(root) {
@@ -46,21 +47,33 @@ pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
                 );
                 return Err(TlaError::BadModule { path: file, why });
             }
-            // Each translator leaves the checksums of the other form as they are, so this may be a new
-            // translation.
-            (Part::Changed, translation) => warnings.push(format!(
-                "the translation in {name} may be stale, because the PlusCal algorithm does not match its checksum; run {translate}{}",
-                if translation == Part::Changed { ", which discards what was edited by hand in it" } else { "" }
-            )),
-            (_, Part::Changed) => warnings.push(format!(
+            (Part::Unchanged, Part::Changed) => warnings.push(format!(
                 "the translation in {name} was edited by hand, and may differ from the PlusCal algorithm; to discard the edits, run {translate}"
             )),
-            _ => warnings.push(format!(
+            // Without a checksum, nothing claims that the TLA+ follows the algorithm.
+            (Part::Unchanged | Part::Unrecorded, _) => warnings.push(format!(
                 "the TLA+ of {name} was checked, and not the PlusCal algorithm; after each edit of that, run {translate}"
             )),
+            _ if translates_alike(&file, &text) => {}
+            (_, translation) => {
+                let edits = if translation == Part::Changed { ", which discards what was edited by hand" } else { "" };
+                let why = format!(
+                    "the translation may be stale; run {translate}{edits}, and set TLA2TOOLS_JAR to that jar. To check \
+                     the TLA+ as it is, delete the checksums from the line `BEGIN TRANSLATION`"
+                );
+                return Err(TlaError::Inconclusive { path: file, why });
+            }
         }
     }
     Ok(warnings)
+}
+
+/// Returns whether the translator is installed, and writes the translation that the module has.
+fn translates_alike(file: &Path, text: &str) -> bool {
+    let Some((_, old, _)) = split_translation(text) else { return false };
+    // The copy lacks the translation, in case the translator leaves it as it is.
+    let Some(fresh) = tlc::translate_pluscal(file, &text.replacen(old, "", 1)) else { return false };
+    split_translation(&fresh).is_some_and(|(_, new, _)| layout(new) == layout(old))
 }
 
 /// A checksum says this about the algorithm or the translation. The most reassuring result is the least.
@@ -68,6 +81,7 @@ pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
 enum Part {
     Unchanged,
     Unknown,
+    Unrecorded,
     Changed,
 }
 
@@ -105,7 +119,7 @@ impl Form {
 /// Returns what the checksums say about the algorithm and about its translation.
 fn compare_checksums(text: &str) -> (Part, Part) {
     let Some((header, translation, footer)) = split_translation(text) else {
-        return (Part::Unknown, Part::Unknown);
+        return (Part::Unrecorded, Part::Unrecorded);
     };
 
     let mut results = Vec::new();
@@ -115,20 +129,23 @@ fn compare_checksums(text: &str) -> (Part, Part) {
             continue;
         }
 
-        let algorithm = of_algorithm.and_then(|sum| compare_algorithm(text, translation, form, sum));
+        let algorithm = match of_algorithm {
+            Some(sum) => compare_algorithm(text, translation, form, sum).unwrap_or(Part::Unknown),
+            None => Part::Unrecorded,
+        };
         let translation = match of_translation {
             Some(sum) if sum == form.checksum(&translation.replace('\n', "")) => Part::Unchanged,
             // The checksum of other text depends on Java's character set.
             Some(_) if translation.is_ascii() => Part::Changed,
             _ => Part::Unknown,
         };
-        results.push((algorithm.unwrap_or(Part::Unknown), translation));
+        results.push((algorithm, translation));
     }
 
     // A file that has met both translators has both forms, and the one that fits the translation is the
     // later.
     let later = results.into_iter().min_by_key(|(algorithm, translation)| (*translation, *algorithm));
-    later.unwrap_or((Part::Unknown, Part::Unknown))
+    later.unwrap_or((Part::Unrecorded, Part::Unrecorded))
 }
 
 /// Returns the rest of the line `BEGIN TRANSLATION`, the translation, and the rest of the line that ends it.

@@ -1,5 +1,7 @@
 //! The `Report` of a model check: a verdict for each property, the counterexample with its JSON form, and any
 //! warnings.
+use std::path::Path;
+
 use serde_json::{Value as Json, json};
 
 use crate::{
@@ -41,8 +43,11 @@ pub struct Report {
     /// outermost first.
     #[doc(hidden)]
     pub calls: Vec<Vec<ActionCall>>,
-    /// Warnings about the model, such as TLC's.
+    /// Warnings about the model, such as TLC's. None of them puts the verdict in doubt.
     pub warnings: Vec<String>,
+    /// Why a search that finds no violation proves nothing, with the remedy. [`Report::decide`] turns such a
+    /// report into an error.
+    pub(crate) gap: Option<String>,
     /// A verdict for each invariant and property of the cfg and for deadlock freedom, and for an `ASSUME` or
     /// `Assert` that failed.
     pub verdicts: Vec<PropertyVerdict>,
@@ -54,6 +59,8 @@ pub struct Report {
     pub notes: Vec<String>,
     /// The first hundred different values that `Print` and `PrintT` were given in the built-in engine.
     pub printed: Vec<String>,
+    /// Names a formula that the search has found to contradict the `SYMMETRY`.
+    pub(crate) asymmetry: Option<String>,
     /// All violated properties, if the engine decided each one.
     pub(crate) all_violated: Option<Vec<String>>,
     /// The edges between different states that the built-in engine found, and its work for them.
@@ -194,6 +201,9 @@ pub(crate) fn properties(cfg: &str) -> Vec<&str> {
     names
 }
 
+pub(crate) const ONE_DRAW: &str =
+    r"only one random draw was checked; write `\E` or `\A` in place of RandomElement, which try all";
+
 pub(crate) const DEADLOCK_IS_OFF: &str = "CHECK_DEADLOCK is off";
 
 pub(crate) fn not_checked<'a>(
@@ -229,17 +239,27 @@ impl Report {
             arguments: Vec::new(),
             calls: Vec::new(),
             warnings: Vec::new(),
+            gap: None,
             verdicts: Vec::new(),
             never_fired: None,
             notes: Vec::new(),
             printed: Vec::new(),
+            asymmetry: None,
             all_violated: None,
             steps: 0,
             work: 0,
         }
     }
 
-    /// Assigns a verdict to each property of the cfg, and warns if the check was vacuous. On entry,
+    /// Gives a check its one result. A violation stands despite a gap, since its counterexample is real.
+    pub(crate) fn decide(self, cfg: &Path) -> Result<Report, Box<NoVerdict>> {
+        let (Verdict::Holds, Some(why)) = (&self.outcome.verdict, &self.gap) else { return Ok(self) };
+        let error = TlaError::Inconclusive { path: cfg.into(), why: why.clone() };
+        let known = Partial { warnings: self.warnings, printed: self.printed, ..Partial::default() };
+        Err(NoVerdict { error, known }.into())
+    }
+
+    /// Assigns a verdict to each property of the cfg, and warns if it names none. On entry,
     /// `verdicts` has only the properties that the engine left undecided, or found violated besides the
     /// first.
     pub(crate) fn assign_verdicts(&mut self, cfg: &str) {
@@ -261,11 +281,10 @@ impl Report {
         let mut names = properties(cfg);
         if violated.is_empty() && undecided.is_some() {
             self.warnings.push("the model has no state, so only its assumptions were checked".into());
-        } else if names.len() == 1 && violated.is_empty() {
+        } else if names.len() == 1 && violated.is_empty() && self.checks_deadlock {
             // The one name is deadlock freedom, which `properties` always adds.
-            let what =
-                if self.checks_deadlock { "only deadlocks were looked for" } else { "none was checked" };
-            self.warnings.push(format!("the cfg names no INVARIANT and no PROPERTY, so {what}"));
+            self.warnings
+                .push("the cfg names no INVARIANT and no PROPERTY, so only deadlocks were looked for".into());
         }
 
         names.extend(violated.iter().map(String::as_str).filter(|name| !properties(cfg).contains(name)));

@@ -24,7 +24,7 @@ use crate::{
     eval::{Budget, EvalResult, Limit, Limits, Stop, invalid, never_fired, note_printed},
     expr::Name,
     liveness::Graph,
-    report::not_checked,
+    report::{ONE_DRAW, not_checked},
     store::{Rows, Store, row_bytes},
     translate::{Location, SpecError, TranslatedModel},
 };
@@ -121,6 +121,16 @@ struct Search<'s, 'a> {
     printed: Vec<String>,
     /// The state in which the check of liveness could not evaluate a formula.
     failed_state: Option<usize>,
+    /// The check of liveness clears this if the constraints cut off every fair behaviour.
+    has_fair_behaviour: bool,
+}
+
+/// The sections of the cfg with which a search lets several states count as one.
+#[derive(Clone, Copy, PartialEq)]
+enum Reductions {
+    All,
+    OnlyView,
+    None,
 }
 
 /// Checks a model. With a `SYMMETRY` or a `VIEW`, liveness gets a second search without them, because they
@@ -130,29 +140,47 @@ pub(crate) fn search(
     checks_deadlock: bool,
     limits: Limits,
 ) -> Result<Report, Unfinished> {
-    let Some(reductions) = model.reductions() else {
-        return search_once(model, checks_deadlock, false, limits);
-    };
     let began = Instant::now();
-    let reduced = search_once(model, checks_deadlock, true, limits.clone())?;
+    let run = |reductions| {
+        let limits = Limits { time: limits.time.saturating_sub(began.elapsed()), ..limits.clone() };
+        search_once(model, checks_deadlock, reductions, limits)
+    };
+    let Some(reductions) = model.reductions() else { return run(Reductions::None) };
+
+    let mut reduced = run(Reductions::All)?;
+    if let Some(asymmetry) = reduced.asymmetry.take() {
+        match run(if model.view.is_some() { Reductions::OnlyView } else { Reductions::None }) {
+            Ok(whole) => reduced = whole,
+            // As a limit, this would hand the model to TLC, which trusts the symmetry.
+            Err(Unfinished::Limit(limit, ..)) => {
+                reduced.gap = Some(format!(
+                    "{asymmetry}, and the search without the SYMMETRY reached its {} limit; raise that, or correct the spec",
+                    limit.name()
+                ));
+                return Ok(reduced);
+            }
+            Err(error) => return Err(error),
+        }
+        reduced.warnings.push(format!(
+            "{asymmetry}, so the search was repeated without the SYMMETRY; look for a CHOOSE or a constant that \
+             singles out a model value"
+        ));
+    }
     if model.spec.liveness.is_empty() || reduced.outcome.verdict != Verdict::Holds {
         return Ok(reduced);
     }
 
-    let limits = Limits { time: limits.time.saturating_sub(began.elapsed()), ..limits };
-    match search_once(model, checks_deadlock, false, limits) {
+    match run(Reductions::None) {
         Ok(mut whole) => {
             let states = whole.outcome.distinct;
             whole.notes.push(format!("the check of liveness went through {states} states without {reductions}, which would make it unsound"));
             if whole.outcome.verdict == Verdict::Holds {
                 whole.outcome = reduced.outcome;
             }
-            Ok(whole)
+            Ok(Report { warnings: reduced.warnings, ..whole })
         }
-        // A warning puts the verdict on safety in doubt, too.
-        Err(Unfinished::Limit(Limit::Memory | Limit::LivenessMemory, _, at))
-            if reduced.warnings.is_empty() =>
-        {
+        // With a gap, the safety properties are undecided too.
+        Err(Unfinished::Limit(Limit::Memory | Limit::LivenessMemory, _, at)) if reduced.gap.is_none() => {
             Err(Unfinished::Limit(Limit::LivenessMemory, reduced.outcome.distinct, at))
         }
         Err(other) => Err(other),
@@ -162,15 +190,16 @@ pub(crate) fn search(
 fn search_once(
     model: &TranslatedModel,
     checks_deadlock: bool,
-    is_reduced: bool,
+    reductions: Reductions,
     limits: Limits,
 ) -> Result<Report, Unfinished> {
-    let group = if is_reduced { reduction::group_of(model, limits.memory) } else { Ok(None) };
+    let group =
+        if reductions == Reductions::All { reduction::group_of(model, limits.memory) } else { Ok(None) };
     let unusable_symmetry = group.as_ref().err().cloned();
     let shared = &SharedSearch {
         model,
         checks_deadlock,
-        is_reduced,
+        is_reduced: reductions != Reductions::None,
         group: group.ok().flatten(),
         budget: Budget::new(limits),
         store: Store::new(),
@@ -188,10 +217,14 @@ fn search_once(
             excluding_constraints: Vec::new(),
             printed: Vec::new(),
             failed_state: None,
+            has_fair_behaviour: true,
         };
 
         let mut report = search.run()?;
         report.warnings.extend(unusable_symmetry);
+        if model.draws_at.is_some() {
+            report.gap = Some(ONE_DRAW.into());
+        }
         // The evaluator's meter counts units of work, against which a search can be limited.
         let work = search.pool.local_worker.evaluator.machine.meter.work;
         Ok(Report { steps: search.steps, work, printed: search.printed, ..report })
@@ -383,14 +416,18 @@ impl<'a> Search<'_, 'a> {
 
         report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
         report.verdicts = undecided_verdicts;
-        report.warnings.extend(self.why_all_excluded());
+        if !self.has_fair_behaviour {
+            let why = "no fair behaviour stays within the constraints, so any liveness property would hold; \
+                bound the model in its actions";
+            report.gap = Some(why.into());
+        }
 
         let has_fired: Vec<_> =
             self.shared.has_fired.get().into_iter().flatten().map(|it| it.load(Relaxed)).collect();
         let action_call_sites = &self.pool.local_worker.evaluator.compiler.sites;
         report.never_fired =
             (!self.parents.is_empty()).then(|| never_fired(action_call_sites, &has_fired, &model.actions));
-        report.warnings.extend(self.pool.local_worker.find_asymmetry());
+        report.asymmetry = self.pool.local_worker.find_asymmetry();
         Ok(report)
     }
 

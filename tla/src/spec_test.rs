@@ -209,7 +209,7 @@ impl SpecTest {
         work: impl FnOnce(Graph<'_>) -> Result<T, TestError> + Send,
     ) -> Result<T, TestError> {
         let module = Module::find(&self.tla, self.cfg.as_deref())?;
-        crate::pluscal::warnings(&module.tla)?;
+        module.check_sources()?;
         with_a_deep_stack(&module.tla, || {
             // The spec is translated as for a model check.
             let model = translate(&module.tla, &module.cfg, Purpose::Model)?;

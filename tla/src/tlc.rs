@@ -7,19 +7,22 @@
 use std::{
     env,
     ffi::OsString,
-    fs::{self, File},
-    io,
+    fs,
     path::{Path, PathBuf},
-    process::{Command, Output, Stdio},
-    thread,
-    time::{Duration, Instant},
+    process::Command,
+    time::Instant,
 };
 
 use crate::{
-    Engine, Model, Module, Report, SpecDir, TlaError, Verdict, cfg, eval::Limit, module::folder_of,
+    Engine, Limit, Model, Module, NoVerdict, Partial, Report, SpecDir, TlaError, Verdict, cfg,
+    module::folder_of,
+    report::ONE_DRAW,
     spec_dir::temporary_folder,
+    translate::{Purpose, translate},
 };
 
+mod process;
+use process::output_until;
 mod output;
 use output::read;
 mod property;
@@ -32,9 +35,6 @@ use calls::with_calls;
 /// The environment variable that says where the jar is.
 const JAR_VARIABLE: &str = "TLA2TOOLS_JAR";
 
-/// While TLC runs against a deadline, this is the time between two looks at the clock.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
 /// The settings of a run that are not in the cfg.
 #[derive(Clone, Copy)]
 pub(crate) struct Settings {
@@ -45,10 +45,9 @@ pub(crate) struct Settings {
 
 pub(crate) fn run(specs: &SpecDir, model: &Model, settings: Settings) -> Result<Report, TlaError> {
     let (report, _) = run_with_output(specs, model, settings)?;
-    Ok(with_calls(
-        &specs.module(model),
-        Report { repeats_from: report.repeats_from, ..Report::new(Engine::Tlc, report.outcome) },
-    ))
+    let Report { outcome, repeats_from, gap, printed, .. } = report;
+    let report = Report { repeats_from, gap, printed, ..Report::new(Engine::Tlc, outcome) };
+    Ok(with_calls(&specs.module(model), report))
 }
 
 /// Returns the report, and all that TLC printed.
@@ -62,10 +61,11 @@ pub(crate) fn run_with_output(
 ) -> Result<(Report, String), TlaError> {
     let attempt = || run_once(&specs.module(model), settings, model.name().starts_with("large"));
     let to_error = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
-    let (mut report, printed) = match attempt()? {
-        Ok(found) => found,
-        Err(_) => attempt()?.map_err(to_error)?,
+    let (report, printed) = match attempt()? {
+        (Err(_), _) => attempt()?,
+        found => found,
     };
+    let mut report = report.map_err(to_error)?;
     // A model may be expected to violate the property `breaks`. One counterexample may violate several
     // temporal properties, and the expected one need not be the first.
     if let Verdict::Violated(violation) = &mut report.outcome.verdict
@@ -73,7 +73,7 @@ pub(crate) fn run_with_output(
     {
         violation.property.clone_from(&model.breaks);
     }
-    // The report has only those warnings of TLC that invalidate a verdict.
+    // A spec of Synod's must get none of the warnings that the report keeps.
     match report.warnings.first() {
         Some(warning) => Err(to_error(format!("{warning}; so its verdict does not count"))),
         None => Ok((report, printed)),
@@ -81,7 +81,7 @@ pub(crate) fn run_with_output(
 }
 
 /// Checks a module of the user's.
-pub(crate) fn check(module: &Module, settings: Settings) -> Result<Report, TlaError> {
+pub(crate) fn check(module: &Module, settings: Settings) -> Result<Report, Box<NoVerdict>> {
     let to_error = |why: String| {
         let is_missing = why.contains("Cannot find source file");
         let remedy = if is_missing {
@@ -93,7 +93,28 @@ pub(crate) fn check(module: &Module, settings: Settings) -> Result<Report, TlaEr
     };
     // The size of a user's model is unknown, so it gets the JVM options for a large one.
     let is_large = true;
-    let (report, _printed) = run_once(module, settings, is_large)?.map_err(to_error)?;
+    let (report, output) = run_once(module, settings, is_large)?;
+    let mut report = report.map_err(|why| {
+        let known = Partial { printed: output::printed(&output), ..Partial::default() };
+        NoVerdict { error: to_error(why), known }
+    })?;
+
+    // TLC says nothing of these gaps. If the built-in engine cannot read the spec, its words must do.
+    let model = translate(&module.tla, &module.cfg, Purpose::Model);
+    let draws = match &model {
+        Ok(model) => model.draws_at.is_some(),
+        Err(_) => module.mentions(&["RandomElement", "RandomSubset", "RandomSetOfSubsets"]),
+    };
+    if draws {
+        report.gap = Some(ONE_DRAW.into());
+    }
+    if let Ok(model) = model {
+        if let Some((name, _)) = model.predicate_properties.first() {
+            report.gap =
+                Some(format!("TLC checks {name} only in the initial states; write `INVARIANT {name}`"));
+        }
+        report.warnings.extend(model.warnings);
+    }
     Ok(with_calls(module, report))
 }
 
@@ -105,12 +126,12 @@ pub(crate) fn is_installed() -> bool {
 }
 
 /// Returns the report with all that TLC printed. The inner error is TLC's own message, and the outer one
-/// means that TLC could not run.
+/// means that TLC could not run, or that its result does not count.
 fn run_once(
     module: &Module,
     Settings { checks_deadlock, deadline }: Settings,
     is_large: bool,
-) -> Result<Result<(Report, String), String>, TlaError> {
+) -> Result<(Result<Report, String>, String), TlaError> {
     let class_path = class_path()?;
     let cfg = module.cfg_text()?;
     let folder = folder_of(&module.tla);
@@ -147,44 +168,46 @@ fn run_once(
         return Err(TlaError::LimitReached {
             engine: Engine::Tlc,
             cfg: module.cfg.display().to_string(),
-            limit: Limit::Time.name(),
+            limit: Limit::Time,
             distinct: reported_states(&text).unwrap_or(0),
         });
     }
 
     // TLC describes a violated property, but the report needs its name in the cfg.
-    match read(&text, &|reported| property::name_of(reported, &cfg, folder)) {
-        Ok(report) => Ok(Ok((report, text))),
+    let report = read(&text, &|reported| property::name_of(reported, &cfg, folder));
+    match &report {
         // TLC printed no message at all, so Java could not start it.
         Err(why) if why.is_empty() => {
             let stderr = String::from_utf8_lossy(&output.stderr);
             Err(TlaError::NoTlc { why: format!("java ended with {}: {}", output.status, stderr.trim()) })
         }
-        Err(why) => Ok(Err(why)),
+        // Only a violation of safety is certain under a reduction.
+        Ok(Report { outcome, repeats_from, .. })
+            if (outcome.verdict == Verdict::Holds || repeats_from.is_some())
+                && output::checks_liveness(&text)
+                && cfg::has_section(&cfg, &["SYMMETRY", "VIEW"]) =>
+        {
+            let why = "TLC uses a SYMMETRY or a VIEW for liveness too, which can hide or invent a violation; \
+                check liveness with a cfg that has neither";
+            Err(TlaError::Inconclusive { path: module.cfg.clone(), why: why.into() })
+        }
+        _ => Ok((report, text)),
     }
 }
 
-/// Runs a command, and kills it at the deadline. Returns its output, and whether it has ended by itself.
-fn output_until(
-    mut command: Command,
-    deadline: Option<Instant>,
-    scratch: &Path,
-) -> io::Result<(Output, bool)> {
-    let Some(deadline) = deadline else { return Ok((command.output()?, true)) };
+/// Returns the text of a module after the PlusCal translator of TLC's jar has run on a copy of it.
+pub(crate) fn translate_pluscal(file: &Path, text: &str) -> Option<String> {
+    let temporary = temporary_folder("synod-tlc-").ok()?;
+    let copy = temporary.path().join(file.file_name()?);
+    fs::write(&copy, text).ok()?;
 
-    // A full pipe would block the command, so the output goes to files.
-    let [stdout, stderr] = ["stdout", "stderr"].map(|name| scratch.join(name));
-    let mut child =
-        command.stdin(Stdio::null()).stdout(File::create(&stdout)?).stderr(File::create(&stderr)?).spawn()?;
-    while child.try_wait()?.is_none() && Instant::now() < deadline {
-        thread::sleep(POLL_INTERVAL);
+    let mut command = Command::new("java");
+    command.arg("-cp").arg(jar().ok()?).args(["pcal.trans", "-nocfg", "-label"]).arg(&copy);
+    let (output, _) = output_until(command, None, temporary.path()).ok()?;
+    if !output.status.success() {
+        return None;
     }
-
-    let is_finished = child.try_wait()?.is_some();
-    if !is_finished {
-        child.kill()?;
-    }
-    Ok((Output { status: child.wait()?, stdout: fs::read(stdout)?, stderr: fs::read(stderr)? }, is_finished))
+    cfg::read_text(&copy).ok()
 }
 
 /// Returns the number of distinct states in TLC's latest progress line, which it prints once a minute. A TLC

@@ -1,7 +1,18 @@
 //! Reads what the TLA+ Toolbox keeps outside of a saved model, such as `Spec.toolbox/Model_1/MC.cfg`.
 use std::path::{Path, PathBuf};
 
-use crate::{cfg, module::texts_from};
+use crate::{TlaError, cfg, module::texts_from, translate::layout};
+
+pub(crate) const NEEDS_FOLDER: &str = "a model of the Toolbox needs the folder that the Toolbox generates from \
+    its .launch file, so run it there once, and then check SPEC.toolbox/MODEL/MC.tla";
+
+pub(crate) fn is_launch_file(file: &Path) -> bool {
+    file.extension().is_some_and(|end| end == "launch")
+}
+
+pub(crate) fn is_saved(file: &Path) -> bool {
+    saved_model(file).is_some()
+}
 
 /// Returns the folder `Spec.toolbox` and the model's name, if a file belongs to a saved model.
 fn saved_model(file: &Path) -> Option<(PathBuf, String)> {
@@ -21,21 +32,18 @@ pub(crate) fn checks_deadlock(cfg: &Path) -> Option<bool> {
     Some(!line.contains("value=\"false\""))
 }
 
-/// Returns a warning for each module of a saved model that differs from the original, which the user edits.
-pub(crate) fn outdated_copies(root: &Path) -> Vec<String> {
-    let Some((toolbox, _)) = saved_model(root) else { return Vec::new() };
-    let mut warnings = Vec::new();
+/// Fails if a module of a saved model differs from the original, which the user edits.
+pub(crate) fn check_copies(root: &Path) -> Result<(), TlaError> {
+    let Some((toolbox, _)) = saved_model(root) else { return Ok(()) };
+    // The Toolbox notes each save below the end of the module.
+    let body = |text: &str| layout(text.split("\n====").next().unwrap_or_default());
+
     for (copy, text) in texts_from(root).into_iter().skip(1) {
         let original = toolbox.with_file_name(copy.file_name().unwrap_or_default());
-        // The Toolbox notes each save below the end of the module.
-        let body = |text: &str| text.split("\n====").next().unwrap_or_default().to_owned();
         if !text.is_empty() && cfg::read_text(&original).is_ok_and(|edited| body(&edited) != body(&text)) {
-            warnings.push(format!(
-                "the model's copy {} was checked, and {} differs from it; to check that, copy it into the model",
-                copy.display(),
-                original.display()
-            ));
+            let why = format!("{} differs from this copy of it; copy it into the model", original.display());
+            return Err(TlaError::Inconclusive { path: copy, why });
         }
     }
-    warnings
+    Ok(())
 }

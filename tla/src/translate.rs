@@ -19,7 +19,7 @@ mod error;
 pub use error::Refusal;
 pub(crate) use error::{Location, SpecError, did_you_mean};
 mod tokens;
-pub(crate) use tokens::{Lexeme, imports, lexemes};
+pub(crate) use tokens::{Lexeme, imports, layout, lexemes};
 mod syntax;
 mod expressions;
 mod recovery;
@@ -139,6 +139,8 @@ pub(crate) struct TranslatedModel {
     pub(crate) reads_level: bool,
     /// The place of a `RandomElement`.
     pub(crate) draws_at: Option<Location>,
+    /// Each `PROPERTY` without a temporal operator, whose author may have meant an invariant.
+    pub(crate) predicate_properties: NamedFormulas,
     pub(crate) assumptions: Vec<(Location, Expr)>,
     pub(crate) constraints: NamedFormulas,
     pub(crate) action_constraints: NamedFormulas,
@@ -178,6 +180,10 @@ impl TranslatedModel {
         }
     }
 
+    pub(crate) fn has_constraints(&self) -> bool {
+        !self.constraints.is_empty() || !self.action_constraints.is_empty()
+    }
+
     fn empty(vars: Vec<Name>, purpose: Purpose<'_>, at: &Location) -> TranslatedModel {
         TranslatedModel {
             spec: Spec { vars, ..Spec::default() },
@@ -188,6 +194,7 @@ impl TranslatedModel {
             view: None,
             reads_level: false,
             draws_at: None,
+            predicate_properties: Vec::new(),
             assumptions: Vec::new(),
             constraints: Vec::new(),
             action_constraints: Vec::new(),

@@ -97,9 +97,9 @@ fn a_module_is_checked_with_its_cfg() {
       violated     deadlock freedom
     $ spec Clock.tla --cfg ends
     Clock.ends.cfg  holds: 2 distinct states, depth 1; deadlocks were not checked
+      holds        Early
       not checked  deadlock freedom (CHECK_DEADLOCK is off)
       never fired  Ring
-    warning: the cfg names no INVARIANT and no PROPERTY, so none was checked
     $ spec Clock.tla --cfg weak
     Clock.weak.cfg  VIOLATED: Rings
         1 initial state
@@ -154,10 +154,7 @@ fn a_folder_with_expectations_is_read_as_tlc_reads_it() {
     }
     let expected = "model = [{ cfg = 'own/Square.small', breaks = 'NotNegative' }, { cfg = 'own/TwoLocks.small', distinct = 6 }]";
     write_file(&dir, "own/expected.toml", expected);
-    assert_snapshot!(stderr(&exits(&dir, "spec own --specs .", 0)), @"
-    warning: the cfg names no INVARIANT and no PROPERTY, so none was checked
-    note: deadlocks are checked only with CHECK_DEADLOCK TRUE in a model's cfg, or by `synod spec My.tla`
-    ");
+    assert_snapshot!(stderr(&exits(&dir, "spec own --specs .", 0)), @"note: deadlocks are checked only with CHECK_DEADLOCK TRUE in a model's cfg, or by `synod spec My.tla`");
     write_file(&dir, "own/TwoLocks.small.cfg", "SPECIFICATION Spec CHECK_DEADLOCK TRUE");
     has(&prints(&dir, "spec own --specs .", 1), "deadlock freedom is violated");
 }

@@ -118,7 +118,9 @@ fn a_saved_model_of_the_toolbox_has_its_own_settings_and_its_own_copy() {
     assert_eq!(stderr(&exits(&saved, "spec MC.tla", 0)), "");
 
     write_file(&dir, "M.tla", "---- MODULE M ----\nVARIABLE y\n====\n");
-    has(&stderr(&exits(&dir, "spec M.toolbox/Model_1/MC.tla", 0)), "M.tla differs from it");
+    has(&stderr(&exits(&dir, "spec M.toolbox/Model_1/MC.tla", 3)), "M.tla differs from this copy");
+    has(&stderr(&exits(&dir, "spec M.toolbox/M___Model_1.launch", 2)), "run it there once");
+    has(&stderr(&exits(&dir, "spec M.tla -config M.tla", 2)), "a cfg inside a module");
 }
 
 #[test]
@@ -129,6 +131,8 @@ fn an_option_without_an_effect_is_named() {
         has(&stderr(&output), &format!("warning: {} has no effect here", option.split(' ').next().unwrap()));
     }
     assert_eq!(stderr(&exits(&dir, "spec M.tla --timeout 1m --memory 1GB --jobs 2", 0)), "");
+    assert_eq!(stderr(&exits(&dir, "spec M.tla -workers auto", 0)), "");
+    has(&stderr(&exits(&dir, "spec crdt --cfg small_three --cfg mispelt", 2)), "no such model");
 }
 
 #[test]
@@ -178,25 +182,72 @@ fn the_module_of_a_name_or_a_cfg_is_suggested() {
     ");
 }
 
+/// Returns the program with this script in the place of `java`. Its function `say` prints a message of TLC.
+#[cfg(unix)]
+fn with_fake_java(dir: &std::path::Path, line: &str, script: &str) -> synod_tests_child::Program {
+    use std::os::unix::fs::PermissionsExt;
+
+    let say = r#"say() { printf '@!@!@STARTMSG %s:0 @!@!@\n%s\n@!@!@ENDMSG %s @!@!@\n' $1 "$2" $1; }"#;
+    write_file(dir, "java", format!("#!/bin/sh\n{say}\n{script}\n"));
+    fs::set_permissions(dir.join("java"), fs::Permissions::from_mode(0o755)).expect("it may run");
+    let mut synod = program(dir, line);
+    synod.env("PATH", format!("{}:/usr/bin:/bin", dir.display())).env("TLA2TOOLS_JAR", dir.join("java"));
+    synod
+}
+
+/// 2193 reports success, and 2199 the statistics.
+#[cfg(unix)]
+const SUCCESS: &str = "say 2193 'No error'; say 2199 '9 states generated, 28669 distinct states found, 0 states left on queue.'";
+
+#[cfg(unix)]
+#[test]
+fn the_success_of_tlc_counts_only_after_a_whole_and_sound_search() {
+    let dir = model("spec-tlc", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known VIEW Known");
+    // 2185 starts the search, and 2212 the check of liveness.
+    for (messages, code) in
+        [(SUCCESS.into(), 0), (SUCCESS.replace(" 0 ", " 1 "), 3), (format!("say 2212 ''; {SUCCESS}"), 3)]
+    {
+        let script = format!("say 2185 ''; echo 12345; {messages}");
+        let document: Json =
+            json_of(&with_fake_java(&dir, "spec M.tla --engine tlc --json", &script).output());
+        assert_eq!(document["exit"], code, "{document}");
+        assert!(messages.contains("2212") || document["printed"] == json!(["12345"]), "{document}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn java_and_its_folder_end_with_synod() {
+    let dir = model("spec-killed", &[("M", COUNTER)], "INIT Init NEXT Next");
+    let temporary = dir.join("tmp");
+    fs::create_dir(&temporary).expect("a folder can be made");
+    let script = "echo $$ > pid; sleep 1; kill -KILL $PPID; exec sleep 60";
+    with_fake_java(&dir, "spec M.tla --engine tlc", script).env("TMPDIR", &temporary).output();
+
+    let wait = "while ls tmp/* || ps -o stat= -p $(cat pid) | grep -v Z; do sleep 0.1; done";
+    let mut shell = synod_tests_child::Program::shell(wait);
+    assert!(shell.current_dir(&dir).limit(std::time::Duration::from_secs(30)).output().status.success());
+}
+
+#[cfg(unix)]
+#[test]
+fn the_translator_decides_what_the_checksums_cannot() {
+    let dir = model("spec-retranslated", &[("M", "")], "INIT Init NEXT Next");
+    fs::copy(crate::own("../tla/tests/it/pluscal/labelled.tla"), dir.join("M.tla"))
+        .expect("it can be copied");
+    for (script, code) in [("cp M.tla \"$6\"", 0), ("sed 's/= 1/= 2/' M.tla > \"$6\"", 3), ("true", 3)] {
+        let output = with_fake_java(&dir, "spec M.tla", script).output();
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+}
+
 #[cfg(unix)]
 #[test]
 #[ignore = "slow"]
 fn tlc_takes_over_a_model_that_proves_large() {
-    use std::os::unix::fs::PermissionsExt;
-
     let dir = model("spec-takeover", &[("M", QUEUE)], "INIT Init NEXT Next");
-    // A fake `java` prints the messages of TLC: 2193 reports success, and 2199 the statistics.
-    let says =
-        |code, text| format!("echo '@!@!@STARTMSG {code}:0 @!@!@\n{text}\n@!@!@ENDMSG {code} @!@!@'\n");
-    let java = format!(
-        "#!/bin/sh\n{}{}",
-        says(2193, "No error"),
-        says(2199, "9 states generated, 28669 distinct states found")
-    );
-    write_file(&dir, "java", java);
-    fs::set_permissions(dir.join("java"), fs::Permissions::from_mode(0o755)).expect("it may run");
     for line in ["spec M.tla --memory 1MB", "spec crdt --cfg large --memory 100KB"] {
-        let output = program(&dir, line).env("PATH", &dir).env("TLA2TOOLS_JAR", dir.join("java")).output();
+        let output = with_fake_java(&dir, line, SUCCESS).output();
         let text = stdout(&output);
         assert!(text.contains("a model this large") && text.contains("TLC checked the model"), "{output:?}");
     }

@@ -192,6 +192,12 @@ pub(crate) fn translate_options(mut arguments: Vec<OsString>) -> Vec<OsString> {
             *word = own.into();
         }
     }
+
+    // TLC's `-workers auto` means one for each core, which is the default here.
+    let is_auto = |pair: &[OsString]| (pair[0] == "--jobs" || pair[0] == "--workers") && pair[1] == "auto";
+    if let Some(index) = arguments.windows(2).position(is_auto) {
+        arguments.drain(index..index + 2);
+    }
     arguments
 }
 
@@ -199,7 +205,7 @@ pub(crate) fn translate_options(mut arguments: Vec<OsString>) -> Vec<OsString> {
 #[cfg(feature = "spec")]
 pub(crate) fn spec(args: &SpecArgs) -> Result<Exit, Failure> {
     let file = args.algorithm.as_deref().map(std::path::Path::new);
-    let file = file.filter(|file| file.extension().is_some_and(|end| end == "tla"));
+    let file = file.filter(|file| file.extension().is_some_and(|end| end == "tla" || end == "launch"));
     unused::warn(args, file.is_some());
 
     if let Some(folder) = &args.traces {

@@ -37,14 +37,23 @@ impl Limits {
 }
 
 /// The resource that ran out.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Limit {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Limit {
+    /// The states or the values do not fit into memory.
     Memory,
     /// All states are known and safe, and the check of liveness does not fit.
     LivenessMemory,
+    /// There are too many states.
     States,
+    /// The evaluation takes too many steps.
     Work,
+    /// The time is over.
     Time,
+    /// A number is too large for TLC.
+    Integers,
+    /// A trace leaves too many states of the spec possible.
+    Matches,
 }
 
 impl Limit {
@@ -55,6 +64,8 @@ impl Limit {
             Limit::States => "states",
             Limit::Work => "work",
             Limit::Time => "time",
+            Limit::Integers => "its numbers have 32 bits, and the trace has a larger one",
+            Limit::Matches => "the trace matches over 100 states per action; validate fewer steps",
         }
     }
 }

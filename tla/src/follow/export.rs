@@ -7,7 +7,7 @@ use super::{
     trace_spec::{TRACE, bad_spec},
     values::{Reader, value},
 };
-use crate::{Engine, SpecDir, TlaError, value::Value};
+use crate::{Engine, Limit, SpecDir, TlaError, value::Value};
 
 /// Writes the trace spec, the modules that it needs, and the trace as `Run.tla` and `Run.cfg` into a folder.
 /// As in [`follow`](crate::follow()), `spec` is a name such as `raft/Raft`, whose trace spec is
@@ -35,7 +35,7 @@ pub fn export_for_tlc(
             return Err(TlaError::LimitReached {
                 engine: Engine::Tlc,
                 cfg: format!("{name}.follow"),
-                limit: "its numbers have 32 bits, and the trace has a larger one",
+                limit: Limit::Integers,
                 // No state has been explored.
                 distinct: 0,
             });

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     Engine, Options, TlaError,
-    eval::{Budget, Evaluator, Limits, Position, Predicate, Relation, State, Stop},
+    eval::{Budget, Evaluator, Limit, Limits, Position, Predicate, Relation, State, Stop},
     explain::failing_conjunct,
     expr::{Expr, Name},
     translate::TranslatedModel,
@@ -152,10 +152,7 @@ impl<'a> Stepper<'a> {
 
             state_count += fitting.len();
             if state_count > STATES_PER_EVENT * self.trace.items().len() + EXTRA_STATES {
-                return Err(self.limit_error(
-                    "the trace matches over 100 states per action; validate fewer steps",
-                    state_count,
-                ));
+                return Err(self.limit_error(Limit::Matches, state_count));
             }
 
             if event_index.is_multiple_of(FORGET_EVERY) {
@@ -305,11 +302,11 @@ impl<'a> Stepper<'a> {
                 // The refusal names the unsupported construct, with its file and line.
                 self.spec.spec_error(format!("{}. With --export, TLC can validate the trace", it.refusal()))
             }
-            Err(limit) => self.limit_error(limit.name(), 0),
+            Err(limit) => self.limit_error(limit, 0),
         }
     }
 
-    fn limit_error(&self, limit: &'static str, states: usize) -> TlaError {
+    fn limit_error(&self, limit: Limit, states: usize) -> TlaError {
         let cfg = format!("{}.follow", self.spec.module);
         TlaError::LimitReached { engine: Engine::TlaChecker, cfg, limit, distinct: states as u64 }
     }

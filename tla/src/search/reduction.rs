@@ -16,13 +16,13 @@ use super::{
     worker::{Cause, Worker, first_false},
 };
 use crate::{
-    eval::{Budget, EvalResult, Evaluator, Limits},
+    eval::{Budget, EvalResult, Evaluator, Limits, Stop},
     translate::TranslatedModel,
     value::mix,
 };
 
 /// The number of pairs of a state and a permutation at which the spec is tested for symmetry.
-const SAMPLES: u64 = 200;
+const SAMPLES: u64 = 2_000;
 
 /// Evaluates the `SYMMETRY`. The search is sound without one, so an error becomes a warning.
 pub(super) fn group_of(model: &TranslatedModel, memory: usize) -> Result<Option<Group>, String> {
@@ -83,7 +83,7 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Returns a warning if a sample of the states shows that the spec treats symmetric states differently.
+    /// Names a formula if a sample of the states shows that it treats symmetric states differently.
     /// TLC just trusts the cfg.
     pub(super) fn find_asymmetry(&mut self) -> Option<String> {
         let (name, _) = self.shared.model.symmetry.as_ref()?;
@@ -92,12 +92,14 @@ impl Worker<'_> {
         let pairs = (states.len() * others) as u64;
         for sample in 0..SAMPLES.min(pairs) {
             let pair = if pairs <= SAMPLES { sample } else { mix(mix(0, sample), 0) % pairs } as usize;
-            if let Ok(Some(what)) = self.difference_from_image(states.get(pair / others), 1 + pair % others) {
-                return Some(format!(
-                    "{what} is not symmetric under {name}, so a violation may go unnoticed; look for a CHOOSE or a constant that singles \
-                     out a model value, or remove the SYMMETRY"
-                ));
-            }
+            let what = match self.difference_from_image(states.get(pair / others), 1 + pair % others) {
+                Ok(None) => continue,
+                Ok(Some(what)) => what,
+                Err(stop) if matches!(*stop, Stop::Limit(_)) => return None,
+                // The search has evaluated the state itself without an error.
+                Err(_) => "an action".into(),
+            };
+            return Some(format!("{what} is not symmetric under {name}"));
         }
         None
     }
@@ -116,8 +118,11 @@ impl Worker<'_> {
         machine.level = self.shared.level_of(row);
         machine.load(&self.codec.decode_row(&image));
         for checks in [&self.formulas.constraints, &self.formulas.invariants] {
-            if let Ok(Some(name)) = first_false(checks, machine) {
-                return Ok(Some(name.to_string()));
+            match first_false(checks, machine) {
+                Ok(None) => {}
+                Err(Cause::InCheck(_, stop)) if matches!(*stop, Stop::Limit(_)) => return Err(stop),
+                Ok(Some(name)) | Err(Cause::InCheck(name, _)) => return Ok(Some(name.to_string())),
+                Err(_) => {}
             }
         }
 

@@ -100,6 +100,14 @@ impl<'a> Search<'_, 'a> {
             let freed_bytes: usize = tables.drain(fairness_table_count..).map(|table| table.len()).sum();
             self.shared.budget.used_bytes.fetch_sub(freed_bytes, Relaxed);
         }
+
+        if violated.is_empty() && self.shared.model.has_constraints() {
+            // Every fair behaviour is a counterexample to FALSE.
+            let falsity = Formula::Or(Vec::new());
+            let machine = &mut self.pool.local_worker.evaluator.machine;
+            self.has_fair_behaviour =
+                liveness::counterexample(&graph, &tables, &fairness, &falsity, machine)?.is_some();
+        }
         Ok(())
     }
 

@@ -258,7 +258,7 @@ impl<'a> Graph<'a> {
             Err(limit) => TestError::Spec(TlaError::LimitReached {
                 engine: Engine::TlaChecker,
                 cfg: self.cfg.clone(),
-                limit: limit.name(),
+                limit,
                 distinct: self.states.len() as u64 - 1,
             }),
         }

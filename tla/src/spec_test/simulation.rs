@@ -15,7 +15,7 @@ use super::{
 use crate::{
     Module, NoVerdict, PropertyVerdict, Report, Status, TlaError, Violation, checker,
     eval::{Budget, Evaluator, Limits, State, note_printed},
-    pluscal, report,
+    report,
     search::{Cause, Failed, Formulas, check_assumptions},
     store::Store,
     translate::{Location, Purpose, SpecError, TranslatedModel, translate, with_a_deep_stack},
@@ -58,7 +58,7 @@ impl SpecTest {
         let module = Module::find(&self.tla, self.cfg.as_deref())?;
         let cfg = module.cfg_text()?;
         let checks_deadlock = self.options.checks_deadlock && module.deadlock_setting().unwrap_or(true);
-        let pluscal_warnings = pluscal::warnings(&module.tla)?;
+        let source_warnings = module.check_sources()?;
 
         with_a_deep_stack(&module.tla, || {
             let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
@@ -67,7 +67,7 @@ impl SpecTest {
                 Budget::new(Limits { time: self.options.timeout, ..Limits::of_memory(self.options.memory) }),
             );
             let formulas = Formulas::new(&mut evaluator);
-            let warnings = [checker::warnings(&model), pluscal_warnings].concat();
+            let warnings = [checker::warnings(&model), source_warnings].concat();
             let mut simulation = Simulation { warnings, ..Simulation::default() };
 
             let assumed = check_assumptions(&mut evaluator);

@@ -1,6 +1,6 @@
 //! Reads the verdict and the counterexample from the output that TLC has for tools (`-tool`).
 use super::state;
-use crate::{Engine, Outcome, PropertyVerdict, Report, Status, Verdict, Violation};
+use crate::{Engine, Outcome, PropertyVerdict, Report, Status, Verdict, Violation, eval::note_printed};
 
 /// A message of TLC. Its code says what it is about, and its class how severe it is.
 struct Message<'a> {
@@ -17,6 +17,8 @@ const BUG: u32 = 2;
 const WARNING: u32 = 3;
 
 // The codes of messages.
+const STARTING: u32 = 2185;
+const LIVENESS_BRANCHES: u32 = 2212;
 const SUCCESS: u32 = 2193;
 const STATISTICS: u32 = 2199;
 const DEPTH: u32 = 2194;
@@ -44,22 +46,24 @@ const TEMPORAL_PROPERTIES_VIOLATED: u32 = 2116;
 /// counterexample stutters for lack of fairness (2257, 2259).
 const EXPLAINS_THE_VERDICT: [u32; 4] = [2255, 2257, 2258, 2259];
 
-/// The warnings that invalidate a verdict, each with the reason. TLC's other warnings are harmless: they
-/// concern the JVM, a symmetry set that is too small to help, or, in newer versions, an invariant without
-/// variables (2149).
-const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
+/// After these warnings, a search that finds no violation proves nothing.
+const LEAVES_A_GAP: &[(u32, &str)] = &[
+    (2166, "TLC may have mistaken a state for another one; run it again"),
+    (2301, "TLC has ignored a temporal quantifier; replace it by a refinement mapping"),
+];
+
+/// These warnings point to a likely slip in a spec that TLC has checked as it is written. TLC's other warnings
+/// concern the JVM, a symmetry set that is too small to help, or an invariant without variables (2149).
+const POINTS_TO_A_SLIP: &[(u32, &str)] = &[
     (2139, "the next-state relation may leave out a variable"),
     (2140, "the next-state relation leaves out a variable"),
     (2141, "an EXCEPT changes nothing"),
     (2142, "an EXCEPT changes nothing"),
     (2143, "an action changes what it calls UNCHANGED, and was left out"),
     (2144, "an EXCEPT changes nothing"),
-    (2166, "a state may have been mistaken for another one"),
-    (2279, "symmetry is not sound for its properties"),
-    (2284, "constraints are not sound for its properties"),
-    (2301, "a temporal quantifier was ignored"),
-    (2400, "an operator is computed by Java code that was made for another one"),
-    (2402, "an operator is computed by Java code that was made for another one"),
+    (2284, "liveness is checked only within the constraints"),
+    (2400, "the operator keeps its definition in TLA+"),
+    (2402, "the operator keeps its definition in TLA+"),
 ];
 
 /// Parses TLC's output. Anything but a clear verdict is an error, with TLC's message. `name_of` maps TLC's
@@ -77,6 +81,7 @@ pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String
     let mut distinct = None;
     let mut depth = None;
     let mut success = false;
+    let mut gap = None;
     let mut warnings = Vec::new();
     let mut notes = Vec::new();
     let mut verdicts = Vec::new();
@@ -135,7 +140,15 @@ pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String
             code if BEHAVIOUR_FOLLOWS.contains(&code) => {}
             STATE => states.push(state::read(message.text)),
             SUCCESS => success = true,
-            STATISTICS => distinct = number_before(message.text, " distinct states"),
+            STATISTICS => {
+                distinct = number_before(message.text, " distinct states");
+                // TLC reports success even if it was told to stop, and only its queue shows that.
+                if number_before(message.text, " states left on queue") != Some(0) {
+                    gap = Some(
+                        r#"TLC stopped before it had seen all states; remove `TLCSet("exit", …)` or `stopAfter`"#,
+                    );
+                }
+            }
             DEPTH => depth = number_before(message.text, "."),
             _ if [ERROR, BUG].contains(&message.class) => {
                 let causes = messages[index..].windows(2).take_while(|it| it[0].has_cause).map(|it| &it[1]);
@@ -148,8 +161,11 @@ pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String
                 notes.push(message.text.trim().replace('\n', " "))
             }
             code if message.class == WARNING => {
-                if let Some((_, why)) = SPOILS_THE_VERDICT.iter().find(|(spoils, _)| *spoils == code) {
+                if let Some((_, why)) = POINTS_TO_A_SLIP.iter().find(|(known, _)| *known == code) {
                     warnings.push(format!("{} ({why})", message.text.trim()));
+                }
+                if let Some((_, why)) = LEAVES_A_GAP.iter().find(|(known, _)| *known == code) {
+                    gap = Some(why);
                 }
             }
             _ => {}
@@ -176,18 +192,39 @@ pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String
                 .map_or(String::new(), |last| format!("it ended with: {}", last.text.trim())));
         }
     };
-    Ok(Report { warnings, notes, verdicts, repeats_from, arguments, ..Report::new(Engine::Tlc, outcome) })
+    let report =
+        Report { gap: gap.map(String::from), printed: printed(output), ..Report::new(Engine::Tlc, outcome) };
+    Ok(Report { warnings, notes, verdicts, repeats_from, arguments, ..report })
+}
+
+pub(super) fn checks_liveness(output: &str) -> bool {
+    messages(output).iter().any(|message| message.code == LIVENESS_BRANCHES)
+}
+
+/// Returns the values of `Print` and `PrintT`, which stand between the messages after the parser has ended.
+pub(super) fn printed(output: &str) -> Vec<String> {
+    let start = output.find(&format!("@!@!@ENDMSG {STARTING} ")).unwrap_or(output.len());
+    let lines: Vec<_> = lines_between_messages(&output[start..]).filter(|line| !line.is_empty()).collect();
+    let mut printed = Vec::new();
+    // TLC indents the further lines of a long value.
+    for value in lines.chunk_by(|_, next| next.starts_with(' ')) {
+        note_printed(&mut printed, value.join("\n"));
+    }
+    printed
+}
+
+fn lines_between_messages(output: &str) -> impl Iterator<Item = &str> {
+    let parts = output.split("@!@!@ENDMSG ").skip(1);
+    parts.flat_map(|part| part.split("@!@!@STARTMSG ").next().into_iter().flat_map(str::lines).skip(1))
 }
 
 /// Returns the mistakes that the parser found. It writes them between the messages, and once for every module
 /// that extends the one with the mistake.
 fn parser_errors(output: &str) -> String {
     const PROGRESS: [&str; 3] = ["Parsing file ", "Semantic processing of module ", "Linting of module "];
-    let between_messages = output.split("@!@!@ENDMSG ").skip(1);
-    let between_messages = between_messages
-        .flat_map(|part| part.split("@!@!@STARTMSG ").next().into_iter().flat_map(str::lines).skip(1));
+    let end = output.find(&format!("@!@!@STARTMSG {STARTING}:")).unwrap_or(output.len());
     let mut lines: Vec<&str> = Vec::new();
-    for line in between_messages.map(str::trim) {
+    for line in lines_between_messages(&output[..end]).map(str::trim) {
         if !line.is_empty() && !PROGRESS.iter().any(|it| line.starts_with(it)) && !lines.contains(&line) {
             lines.push(line);
         }
@@ -263,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn a_warning_is_kept_only_if_it_is_about_the_verdict() {
+    fn a_warning_is_kept_only_if_it_is_about_the_spec() {
         for (code, text) in [
             (2149, "The invariant Bounds is a constant-level formula."),
             (2401, "Please run the Java VM with a throughput optimized garbage collector."),
@@ -279,7 +316,7 @@ mod tests {
         }
         for (code, text) in [
             (2143, "The variable x was changed while it is specified as UNCHANGED"),
-            (2279, "Declaring symmetry during liveness checking is dangerous."),
+            (2284, "Declaring constraints during liveness checking is dangerous."),
         ] {
             let warnings =
                 read(&with_a_warning(code, text), &no_property_name).expect("it is a verdict").warnings;

@@ -98,6 +98,7 @@ impl Config {
                 "VIEW" if is_one && config.view.is_none() => config.view = names.pop(),
                 "ALIAS" if is_one => config.alias = names.pop(),
                 "POSTCONDITION" | "POSTCONDITIONS" => return Err(at.unsupported("a POSTCONDITION")),
+                _ if section.starts_with('_') => return Err(at.unsupported(format!("the section {section}"))),
                 _ => {
                     let misspelled =
                         names.iter().skip(1).find_map(|it| misspelled_section(&it.at, name_of(it)));
@@ -221,7 +222,9 @@ fn value(parser: &mut Parser<'_>) -> Result<Literal, SpecError> {
         if parser.take("}") {
             return Ok(Literal::Set(BTreeSet::new()));
         }
+        parser.descend()?;
         let elements = parser.list(value)?;
+        parser.depth -= 1;
         parser.expect("}")?;
         return Ok(Literal::Set(elements.into_iter().collect()));
     }

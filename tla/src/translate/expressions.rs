@@ -89,19 +89,38 @@ pub(super) fn signs() -> impl Iterator<Item = &'static str> {
 /// The parser recurses, and so it limits how deep expressions nest.
 const MAX_DEPTH: usize = 200;
 
+/// The parser reads `a + b + c` in a loop, but all that walks the tree recurses once for each operator.
+const MAX_CHAIN: usize = 1_000;
+
 impl Parser<'_> {
     pub(super) fn expression(&mut self) -> Result<Node, SpecError> {
         self.right_operand_of(None)
     }
 
-    /// Reads an expression up to the first infix operator that binds no tighter than `left`.
-    fn right_operand_of(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
+    pub(super) fn descend(&mut self) -> Result<(), SpecError> {
         self.depth += 1;
         if self.depth > MAX_DEPTH {
             return Err(self
                 .place()
                 .unsupported(format!("an expression that nests more than {MAX_DEPTH} deep")));
         }
+        Ok(())
+    }
+
+    /// Counts an operator that takes all of the expression so far as its left operand.
+    fn extend_chain(&mut self) -> Result<(), SpecError> {
+        self.chain += 1;
+        if self.chain > MAX_CHAIN {
+            let chain = format!("a chain of more than {MAX_CHAIN} operators; group its parts in parentheses");
+            return Err(self.place().unsupported(chain));
+        }
+        Ok(())
+    }
+
+    /// Reads an expression up to the first infix operator that binds no tighter than `left`.
+    fn right_operand_of(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
+        self.descend()?;
+        let outer_chain = mem::take(&mut self.chain);
 
         let start = self.next;
         let mut node = self.prefix_expression(left)?;
@@ -133,9 +152,11 @@ impl Parser<'_> {
                 Form::Call(vec![right.sign.into()], operands)
             };
             node = Node { at, form, span: start..self.next };
+            self.extend_chain()?;
         }
 
         self.depth -= 1;
+        self.chain = self.chain.max(outer_chain);
         Ok(node)
     }
 
@@ -263,6 +284,7 @@ impl Parser<'_> {
                 return Ok(node);
             };
             node = Node::new(at, form);
+            self.extend_chain()?;
         }
     }
 
@@ -284,7 +306,7 @@ impl Parser<'_> {
         if token.kind == TokenKind::Name {
             let (path, mut arguments) = self.path()?;
             arguments.extend(self.arguments()?);
-            return Ok(self.with_selectors(Node::new(at, Form::Call(path, arguments))));
+            return self.with_selectors(Node::new(at, Form::Call(path, arguments)));
         }
 
         self.next += 1;
@@ -394,18 +416,19 @@ impl Parser<'_> {
 
     /// Reads the `!2` of `Inv!2`, which selects an operand of the definition, and the `!:` of `Theorem!:`,
     /// which selects all of it.
-    fn with_selectors(&mut self, mut node: Node) -> Node {
+    fn with_selectors(&mut self, mut node: Node) -> Result<Node, SpecError> {
         while self.is("!") {
             let token = self.ahead(1);
             if let (TokenKind::Number, Ok(position)) = (token.kind, token.text.parse()) {
                 let position = Node::new(self.place(), Form::Number(position));
                 node = Node::new(self.place(), Form::Builtin("!", vec![node, position]));
+                self.extend_chain()?;
             } else if !self.is_ahead(1, ":") {
                 break;
             }
             self.next += 2;
         }
-        node
+        Ok(node)
     }
 
     /// A name in a subscript takes no arguments: the parentheses of `WF_vars(Next)` hold the action.
@@ -472,11 +495,11 @@ impl Parser<'_> {
 
     /// Reads binders and this sign if they come next. Otherwise it reads nothing.
     fn binders_before(&mut self, sign: &str) -> Option<Vec<Binder>> {
-        let before = (self.next, self.bullet_column, self.depth);
+        let before = (self.next, self.bullet_column, self.depth, self.chain);
         let binders =
             self.binders().ok().filter(|all| all.iter().all(|it| it.set.is_some()) && self.take(sign));
         if binders.is_none() {
-            (self.next, self.bullet_column, self.depth) = before;
+            (self.next, self.bullet_column, self.depth, self.chain) = before;
         }
         binders
     }

@@ -92,6 +92,9 @@ const MAX_NODES: usize = 400_000;
 const MAX_SYMBOLS: usize = 1_000_000;
 const MAX_DEPTH: usize = 1_000;
 
+/// A list becomes a chain of binary nodes, through which the evaluator recurses.
+const MAX_LIST_ITEMS: usize = 5_000;
+
 /// The state of lowering one model. This file handles names and calls, and its siblings add the methods for
 /// the other syntax.
 pub(super) struct Lowering<'a> {
@@ -137,6 +140,8 @@ pub(super) struct Lowering<'a> {
     /// The number of nodes and fresh names so far. It also makes those names unique.
     size: usize,
     depth: usize,
+    /// The items of all lists around the node that is being translated.
+    list_items: usize,
 }
 
 impl<'a> Lowering<'a> {
@@ -172,6 +177,7 @@ impl<'a> Lowering<'a> {
             bundled_lines: BTreeMap::new(),
             size: 0,
             depth: 0,
+            list_items: 0,
         }
     }
 
@@ -181,6 +187,8 @@ impl<'a> Lowering<'a> {
         let at = if node.at.is_in_library() { self.at } else { &node.at };
         let outer_at = mem::replace(&mut self.at, at);
         self.depth += 1;
+        let outer_items = self.list_items;
+        self.list_items += chained_items(node, cx);
         self.count_node()?;
 
         let outer_level = mem::replace(&mut self.level, Level::Constant);
@@ -212,14 +220,27 @@ impl<'a> Lowering<'a> {
         self.level = level.max(outer_level);
         self.at = outer_at;
         self.depth -= 1;
+        self.list_items = outer_items;
         Ok(Term { expr, ty, level })
     }
 
     /// Fails once the expanded definitions have grown too large.
     pub(super) fn count_node(&mut self) -> Result<(), SpecError> {
         self.size += 1;
-        if self.size > MAX_NODES || self.depth > MAX_DEPTH || self.names.symbols.len() > MAX_SYMBOLS {
-            return Err(self.at.unsupported("definitions that grow this large when they are expanded"));
+        if self.depth > MAX_DEPTH {
+            return Err(self
+                .at
+                .unsupported(format!("operators and definitions that nest more than {MAX_DEPTH} deep")));
+        }
+        if self.list_items > MAX_LIST_ITEMS {
+            return Err(self
+                .at
+                .unsupported(format!("a list of more than {MAX_LIST_ITEMS} items; split it into sublists")));
+        }
+        if self.size > MAX_NODES || self.names.symbols.len() > MAX_SYMBOLS {
+            return Err(self
+                .at
+                .unsupported(format!("definitions that expand to more than {MAX_NODES} parts")));
         }
         Ok(())
     }
@@ -387,10 +408,10 @@ impl<'a> Lowering<'a> {
     /// Translates something beside the current expression, whose translation goes on as before, also after an
     /// error.
     pub(super) fn tentatively<T>(&mut self, translate: impl FnOnce(&mut Self) -> T) -> T {
-        let saved = (self.level, self.at, self.depth, self.is_in_action, self.purpose);
+        let saved = (self.level, self.at, self.depth, self.list_items, self.is_in_action, self.purpose);
         let recursions = self.recursions.len();
         let result = translate(self);
-        (self.level, self.at, self.depth, self.is_in_action, self.purpose) = saved;
+        (self.level, self.at, self.depth, self.list_items, self.is_in_action, self.purpose) = saved;
         self.recursions.truncate(recursions);
         result
     }
@@ -450,5 +471,18 @@ impl<'a> Lowering<'a> {
     /// Returns a name that no other binder has. No name of TLA+ contains `$`.
     pub(super) fn fresh(&mut self, name: &str) -> Name {
         format!("{name}${}", self.unique()).into()
+    }
+}
+
+/// Returns how many parts of a node its translation nests within each other.
+fn chained_items(node: &Node, cx: Context) -> usize {
+    match &node.form {
+        Form::Builtin(r"/\" | r"\/", items) => items.len(),
+        Form::Builtin("CASE", guards_and_values) => guards_and_values.len() / 2,
+        // `UNCHANGED` turns a tuple into a conjunction.
+        Form::Builtin("<<", items) if cx.is_primed => items.len(),
+        Form::Binding(_, binders, _) => binders.iter().map(|binder| binder.names.len()).sum(),
+        Form::Except(_, updates) => updates.iter().map(|(path, _)| path.len()).sum(),
+        _ => 0,
     }
 }

@@ -48,7 +48,6 @@ impl Lowering<'_> {
             "RandomElement" if self.purpose.is_model_check() => {
                 self.draws_at = Some(self.at.clone());
                 self.has_unseeded_draw = true;
-                self.warnings.insert(r"RandomElement takes one element, so the verdict is only about those that were drawn; `\E` tries all".into());
                 (Primitive::RandomElement, &[set], item)
             }
             "TLCGet" if !cx.is_primed && &*self.literal_text(arguments[0], cx)? == "level" => {

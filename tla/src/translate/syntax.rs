@@ -147,11 +147,13 @@ pub(super) struct Parser<'a> {
     pub(super) bullet_column: usize,
     /// The nesting depth of the expression that is being read.
     pub(super) depth: usize,
+    /// The longest chain of operators within the expression that is being read.
+    pub(super) chain: usize,
 }
 
 impl<'a> Parser<'a> {
     pub(super) fn new(file: &'a Arc<str>, tokens: &'a [Token]) -> Self {
-        Parser { file, tokens, next: 0, bullet_column: 0, depth: 0 }
+        Parser { file, tokens, next: 0, bullet_column: 0, depth: 0, chain: 0 }
     }
 
     pub(super) fn module(mut self) -> Result<Module, SpecError> {

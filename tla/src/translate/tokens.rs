@@ -135,6 +135,11 @@ pub(crate) struct Lexeme {
     pub(crate) bytes: Range<usize>,
 }
 
+/// Returns each lexeme with its column, which is all that the meaning of a text depends on.
+pub(crate) fn layout(text: &str) -> Vec<(String, usize)> {
+    lexemes(text).into_iter().map(|word| (word.text, word.column)).collect()
+}
+
 /// Splits any text into lexemes. A character that begins no token is a lexeme by itself, since TLC may still
 /// accept it.
 pub(crate) fn lexemes(text: &str) -> Vec<Lexeme> {

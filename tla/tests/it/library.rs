@@ -6,7 +6,7 @@ use std::fs;
 
 use synod_tla::{LogOptions, Status, TlaError, validate_log};
 
-use crate::modules::{check_modules, specs, verdict_text, written};
+use crate::modules::{check_modules, gap, specs, verdict_text, written};
 
 /// Asserts that the assumptions hold, and returns the warnings other than that about a model without states.
 fn warnings_of_true(modules: &[(&str, &str)]) -> Vec<String> {
@@ -91,11 +91,11 @@ fn an_operator_with_io_is_refused_when_it_is_reached_and_not_handed_to_tlc() {
 }
 
 #[test]
-fn a_random_constant_has_one_value_and_a_warning() {
+fn a_random_constant_has_one_value_and_gives_no_verdict() {
     let root = r"EXTENDS Naturals, FiniteSets, TLC
 Drawn == {RandomElement(1..1000) : round \in 1..9}
 ASSUME Drawn = Drawn /\ Cardinality(Drawn) > 5";
-    assert!(warnings_of_true(&[("M", root)])[0].starts_with("RandomElement takes one element"));
+    assert!(gap(root, "").starts_with("only one random draw"));
 }
 
 #[test]

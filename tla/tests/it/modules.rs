@@ -55,6 +55,15 @@ pub(crate) fn check_modules(modules: &[(&str, &str)], cfg: &str) -> Result<Repor
     module.check_or_explain(&Options::default().engine(Some(Engine::TlaChecker)).memory(8 << 20))
 }
 
+/// Returns why a check of this module is inconclusive.
+#[track_caller]
+pub(crate) fn gap(body: &str, cfg: &str) -> String {
+    match check_modules(&[("M", body)], cfg).map_err(|no_verdict| no_verdict.error) {
+        Err(TlaError::Inconclusive { why, .. }) => why,
+        other => panic!("{cfg}: {other:?}"),
+    }
+}
+
 /// The file and line at which `module_with_line` puts its text.
 pub(crate) const INSERTED_LINE: (&str, usize) = ("M.tla", 6);
 

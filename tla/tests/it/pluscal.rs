@@ -8,7 +8,7 @@ const BRACES: &str = include_str!("pluscal/braces.tla");
 const WORDS: &str = include_str!("pluscal/words.tla");
 
 const EDITED: Option<&str> = Some("was edited by hand, and may differ");
-const CANNOT_TELL: Option<&str> = Some("was checked, and not the PlusCal algorithm");
+const UNRECORDED: Option<&str> = Some("was checked, and not the PlusCal algorithm");
 
 #[track_caller]
 fn check(tla: &str, expected: Option<&str>) {
@@ -25,6 +25,12 @@ fn assert_stale(tla: &str) {
         error.contains("is stale, because the PlusCal algorithm has changed since; run `java"),
         "{error}"
     );
+}
+
+#[track_caller]
+fn assert_unknown(tla: &str) {
+    let error = model_check(tla, "INIT Init NEXT Next").expect_err(tla).to_string();
+    assert!(error.contains("no verdict, because the translation may be stale"), "{error}");
 }
 
 #[track_caller]
@@ -63,7 +69,7 @@ fn the_hashes_of_an_older_translator_tell_the_same() {
     for (from, to) in [("b := 1 || a := 2", "a := 2 || b := 1"), ("deep: a := 3", "deep: a := 4")] {
         assert_stale(&edit(hashed, from, to));
     }
-    check(&edit(hashed, "--fair algorithm", "--algorithm"), CANNOT_TELL);
+    assert_unknown(&edit(hashed, "--fair algorithm", "--algorithm"));
     check(&edit(hashed, "a' = 3", "a' = 4"), EDITED);
 
     // Neither translator removes the checksums of the other.
@@ -79,37 +85,37 @@ fn the_hashes_of_an_older_translator_tell_the_same() {
 fn an_edit_of_the_translation_is_reported() {
     let edited = edit(WORDS, "height' = Top", "height' = 3");
     check(&edited, EDITED);
-    check(&edit(&edited, "== 3", "== 4"), Some("which discards what was edited by hand"));
+    assert_unknown(&edit(&edited, "== 3", "== 4"));
 }
 
 #[test]
 fn a_checksum_that_misses_an_edit_proves_nothing() {
-    check(&edit(include_str!("pluscal/fair.tla"), ":= 1", ":= 2"), CANNOT_TELL);
-    check(&edit(include_str!("pluscal/nested.tla"), ":= 1", ":= 2"), CANNOT_TELL);
-    check(&edit(include_str!("pluscal/indented.tla"), "   =>", "=>"), CANNOT_TELL);
-    check(&edit(WORDS, "EXTENDS", "\\* PlusCal options (wf)\nEXTENDS"), CANNOT_TELL);
-    check(&edit(WORDS, "chksum(pcal)", ""), CANNOT_TELL);
-    check(&edit(WORDS, "chksum(tla)", ""), CANNOT_TELL);
+    assert_unknown(&edit(include_str!("pluscal/fair.tla"), ":= 1", ":= 2"));
+    assert_unknown(&edit(include_str!("pluscal/nested.tla"), ":= 1", ":= 2"));
+    assert_unknown(&edit(include_str!("pluscal/indented.tla"), "   =>", "=>"));
+    assert_unknown(&edit(WORDS, "EXTENDS", "\\* PlusCal options (wf)\nEXTENDS"));
+    check(&edit(WORDS, "chksum(pcal)", ""), UNRECORDED);
+    check(&edit(WORDS, "chksum(tla)", ""), UNRECORDED);
 }
 
 #[test]
 fn a_mismatch_that_the_translator_can_cause_is_not_called_stale() {
-    check(include_str!("pluscal/renamed.tla"), CANNOT_TELL);
-    check(include_str!("pluscal/labelled.tla"), CANNOT_TELL);
+    assert_unknown(include_str!("pluscal/renamed.tla"));
+    assert_unknown(include_str!("pluscal/labelled.tla"));
     // The option `-wf` gives the same file.
-    check(&edit(BRACES, "fair process", "process"), CANNOT_TELL);
+    assert_unknown(&edit(BRACES, "fair process", "process"));
     // Release 1.7.4 computes this checksum, which omits the columns of bullets.
-    check(&edit(BRACES, "5bb8a72e", "906e7750"), CANNOT_TELL);
+    assert_unknown(&edit(BRACES, "5bb8a72e", "906e7750"));
 }
 
 #[test]
-fn an_algorithm_that_is_truncated_or_too_large_gets_the_general_warning() {
+fn an_algorithm_that_is_truncated_or_too_large_gets_no_verdict() {
     let algorithm = &BRACES[BRACES.find("Tickets").unwrap()..BRACES.find(" *)").unwrap()];
     for length in (0..algorithm.len()).step_by(7) {
-        check(&edit(BRACES, algorithm, &algorithm[..length]), CANNOT_TELL);
+        assert_unknown(&edit(BRACES, algorithm, &algorithm[..length]));
     }
 
-    check(&edit(BRACES, "skip", &"{".repeat(10_000)), CANNOT_TELL);
+    assert_unknown(&edit(BRACES, "skip", &"{".repeat(10_000)));
     let doubling: String = (0..60).map(|n| format!("macro m{}(a) {{ m{n}(a + a) }} ", n + 1)).collect();
-    check(&edit(BRACES, "macro", &format!("macro m0(a) {{ print a }} {doubling} macro")), CANNOT_TELL);
+    assert_unknown(&edit(BRACES, "macro", &format!("macro m0(a) {{ print a }} {doubling} macro")));
 }

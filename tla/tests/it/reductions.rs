@@ -2,7 +2,7 @@
 //! `modules::verdicts_are_those_of_tlc` has TLC's counts.
 use synod_tla::{Report, SpecTest, Status};
 
-use crate::modules::{check_modules, verdict_text, written};
+use crate::modules::{check_modules, gap, verdict_text, written};
 
 /// All states of this spec count as one under either reduction, and each step would then look like
 /// stuttering.
@@ -67,12 +67,17 @@ fn liveness_is_not_checked_if_only_the_view_is_finite() {
 }
 
 #[test]
-fn a_symmetry_that_is_none_gets_a_warning() {
+fn a_false_symmetry_is_dropped() {
     let favoured = report("SYMMETRY Alike INVARIANT Favours");
+    assert_eq!(verdict_text(&favoured), "Favours");
     assert!(favoured.warnings[0].starts_with("Favours is not symmetric under Alike"), "{favoured:?}");
-    assert!(
-        report("SYMMETRY Alike PROPERTY Avoids").warnings[0].contains("action property is not symmetric")
-    );
+    assert_eq!(verdict_text(&report("SYMMETRY Alike PROPERTY Avoids")), "Avoids");
+
+    // With the symmetry, the search meets only the favourite, whose counter stands still.
+    let endless = r"EXTENDS Naturals, TLC  CONSTANT Player  VARIABLES p, n  Init == p \in Player /\ n = 0
+Next == p' = p /\ n' = IF p = CHOOSE q \in Player : TRUE THEN n ELSE n + 1  Alike == Permutations(Player)";
+    let why = gap(endless, "INIT Init NEXT Next CONSTANT Player = {a, b} SYMMETRY Alike");
+    assert!(why.contains("without the SYMMETRY reached its memory limit"), "{why}");
 
     let of_strings = report("SYMMETRY Words");
     assert_eq!(verdict_text(&of_strings), "3 states");

@@ -3,10 +3,10 @@ use std::{sync::Mutex, time::Duration};
 
 use insta::assert_snapshot;
 use synod_tests_child::redacted;
-use synod_tla::{Engine, Module, Options, Report, SpecDir, Status, TlaError, Verdict};
+use synod_tla::{Engine, Limit, Module, Options, Report, SpecDir, Status, TlaError, Verdict};
 
 use crate::{
-    modules::{empty_spec_dir, model_check, module_with_line, verdict_text},
+    modules::{empty_spec_dir, gap, model_check, module_with_line, verdict_text},
     typos::spec_error,
 };
 
@@ -45,17 +45,10 @@ fn each_property_has_a_verdict() {
 }
 
 #[test]
-fn a_check_without_a_property_or_a_state_has_a_warning() {
+fn a_property_needs_a_state() {
     assert!(report(PROPERTIES, "INIT Init NEXT Next INVARIANT Small").warnings.is_empty());
     assert_snapshot!(report("", "INIT Init NEXT Next").warnings[0], @"the cfg names no INVARIANT and no PROPERTY, so only deadlocks were looked for");
     let never = r"Never == Init /\ x = 1  Inv == TRUE";
-    assert_snapshot!(report(never, "INIT Never NEXT Next").warnings[0], @"the model has no state, so only its assumptions were checked");
-    let outside = report(never, "INIT Init NEXT Next CONSTRAINT Never");
-    assert_eq!(outside.warnings[0], "the CONSTRAINT Never excludes every initial state");
-    assert_eq!(
-        (&*verdicts(&outside)[0], outside.never_fired),
-        ("deadlock freedom: the model has no state", None)
-    );
     assert_snapshot!(redacted(&spec_error(never, "INIT Init NEXT Next CONSTRAINT Never INVARIANT Inv")), @"[dir]/M.tla:4: the CONSTRAINT Never excludes every initial state, so no property can be checked");
     let error = model_check(&module_with_line(never), "INIT Never NEXT Next INVARIANT Inv")
         .expect_err("nothing is checked");
@@ -96,10 +89,45 @@ fn an_action_of_an_instance_is_told_from_its_namesakes() {
 }
 
 #[test]
+fn a_check_with_a_gap_is_inconclusive() {
+    let body = r"EXTENDS Naturals, TLC  VARIABLE x  Init == x = 0  Next == x' = 1 - x  Zero == x = 0  Never == x \in {}
+Draw == x' = RandomElement(0..9)  Fair == Init /\ [][Next]_x /\ WF_x(Next)  Ends == <>(x = 2)";
+    for (cfg, why) in [
+        ("INIT Init NEXT Next CHECK_DEADLOCK FALSE", "nothing was checked"),
+        ("INIT Never NEXT Next", "no state satisfies"),
+        ("INIT Init NEXT Draw", "only one random draw"),
+        (
+            "INIT Init NEXT Next PROPERTY Zero",
+            "the PROPERTY Zero holds in the initial states, and not in all",
+        ),
+        ("SPECIFICATION Fair CONSTRAINT Zero PROPERTY Ends", "no fair behaviour stays within"),
+    ] {
+        assert!(gap(body, cfg).starts_with(why), "{cfg}");
+    }
+    assert!(gap("", "").starts_with("nothing was checked"));
+}
+
+#[test]
+fn a_long_chain_or_list_is_refused_with_its_limit() {
+    let nested = format!("{}1{}", "(".repeat(20), format!("{})", "+1".repeat(900)).repeat(20));
+    for (step, limit) in [
+        (format!("x' = 0{}", " + 0".repeat(1001)), "a chain of more than 1000 operators"),
+        (format!("x' = x{}", ".a".repeat(1001)), "a chain of more than 1000 operators"),
+        (format!("x' = {nested}"), "a chain of more than 1000 operators"),
+        ("\n \\/ Next".repeat(5001), "a list of more than 5000 items"),
+        (format!("UNCHANGED <<x{}>>", ", x".repeat(5001)), "a list of more than 5000 items"),
+    ] {
+        let checked = model_check(&module_with_line(&format!("Step == {step}")), "INIT Init NEXT Step");
+        let Err(TlaError::Refused { refusal, .. }) = checked else { panic!("{limit}: {checked:?}") };
+        assert!(refusal.construct.starts_with(limit), "{refusal}");
+    }
+}
+
+#[test]
 fn a_state_predicate_as_a_property_has_a_warning() {
     assert!(
-        report(PROPERTIES, "INIT Init NEXT Next PROPERTY Zero").warnings[0]
-            .ends_with("write `INVARIANT Zero`")
+        report(PROPERTIES, "INIT Init NEXT Next PROPERTY Small").warnings[0]
+            .ends_with("write `INVARIANT Small`")
     );
     assert!(report(r"Both == Init /\ [][Next]_x", "INIT Init NEXT Next PROPERTY Both").warnings.is_empty());
 }
@@ -163,7 +191,7 @@ fn each_way_to_fill_the_memory_ends_at_the_limit() {
         let checked = Module { tla, cfg }
             .check_with(&Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 20));
         assert!(
-            matches!(checked, Err(TlaError::LimitReached { limit: "memory", .. })),
+            matches!(checked, Err(TlaError::LimitReached { limit: Limit::Memory, .. })),
             "{line}: {checked:?}"
         );
     }

@@ -15,6 +15,7 @@ Spec == at = <<0, 0, 0, 0>> /\ [][\E k \in 1..4 : Move(k)]_at /\ \A k \in 1..3 :
 Low == at[2] + at[3] + at[4] < 9
 Flat == [][at'[3] + at[4] < 7]_at
 Ends == <>(at[4] = 4)
+Always == TRUE
 ====";
 
 #[test]
@@ -22,7 +23,7 @@ fn the_number_of_threads_changes_no_result() {
     let specs = empty_spec_dir();
     let tla = specs.write("Grid.tla", GRID).expect("it can be written");
     for (checks, verdict, depth) in [
-        ("CHECK_DEADLOCK FALSE", "625 states", 17),
+        ("INVARIANT Always CHECK_DEADLOCK FALSE", "625 states", 17),
         ("", "deadlock freedom", 17),
         ("INVARIANT Low", "Low", 10),
         ("PROPERTY Flat", "Flat", 8),

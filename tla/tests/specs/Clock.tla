@@ -11,6 +11,7 @@ Unfair == Init /\ [][Next]_vars
 Weak == Unfair /\ WF_vars(Tick) /\ WF_vars(Ring)
 Strong == Unfair /\ WF_vars(Tick) /\ \A k \in {1} : SF_vars(Ring)
 Rings == <>rang /\ (hour = 0 ~> hour = 2) /\ []<><<Tick>>_hour /\ [](ENABLED Tick)
+Ticks == []<>(hour = 2)
 Grows == []([hour' >= hour]_hour)
 Early == hour < 2
 Quiet == hour # 0

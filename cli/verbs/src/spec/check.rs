@@ -11,7 +11,8 @@ use anyhow::anyhow;
 use serde_json::json;
 use synod_lab_core::commands::shell_quote;
 use synod_tla::{
-    Engine, Model, NoVerdict, Options, Outcome, Partial, Report, SpecDir, TlaError, TraceState, Verdict, When,
+    Engine, Limit, Model, NoVerdict, Options, Outcome, Partial, Report, SpecDir, TlaError, TraceState,
+    Verdict, When,
 };
 
 use super::{
@@ -64,7 +65,11 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
     };
     let mut on_result = |_, (checked, took)| {
         let checked: Checked<'_> = checked;
-        worst = worst.max(checked.exit());
+        worst = match (worst, checked.exit()) {
+            // A violation stands, whatever another model leaves open.
+            (Exit::Violated, Exit::Inconclusive) | (Exit::Inconclusive, Exit::Violated) => Exit::Violated,
+            (one, other) => one.max(other),
+        };
         if let Ok(report) = &checked.report {
             timeline.consider(checked.model, report, checked.exit() != Exit::Holds);
         }
@@ -206,8 +211,8 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
         return Err(format!("no model of that name; there are: {}", names.join(", ")));
     }
 
-    for name in args.cfg.iter().filter(|name| selected.iter().all(|model| model.name() != *name)) {
-        eprintln!("warning: --cfg {name} has no effect here: {engine} has no such model to check");
+    if let Some(name) = args.cfg.iter().find(|name| selected.iter().all(|model| model.name() != *name)) {
+        return Err(format!("--cfg {name}: {engine} has no such model to check"));
     }
     let larger = of_algorithm.iter().filter(|model| model.when > up_to).count();
     if args.cfg.is_empty() && !args.json && larger > 0 {
@@ -330,11 +335,11 @@ pub(crate) fn complain(error: &TlaError) -> Exit {
     eprintln!("error: {error}");
     let remedy = "  try a larger --memory, smaller constants, or --engine tlc";
     match error {
-        TlaError::LimitReached { limit: "memory", .. } => {
+        TlaError::LimitReached { limit: Limit::Memory, .. } => {
             eprintln!("{remedy}. If a variable can grow without end, bound it with a CONSTRAINT");
         }
-        TlaError::LimitReached { limit: "memory for liveness", .. } => eprintln!("{remedy}"),
-        TlaError::LimitReached { limit: "time", .. } => {
+        TlaError::LimitReached { limit: Limit::LivenessMemory, .. } => eprintln!("{remedy}"),
+        TlaError::LimitReached { limit: Limit::Time, .. } => {
             eprintln!("  try a longer --timeout, or smaller constants");
         }
         _ => {}
@@ -345,7 +350,7 @@ pub(crate) fn complain(error: &TlaError) -> Exit {
 pub(crate) fn exit(error: &TlaError) -> Exit {
     match error {
         TlaError::NoSuchModel { .. } | TlaError::Refused { .. } | TlaError::BadModule { .. } => Exit::Usage,
-        TlaError::LimitReached { .. } => Exit::Inconclusive,
+        TlaError::LimitReached { .. } | TlaError::Inconclusive { .. } => Exit::Inconclusive,
         TlaError::Files { .. } | TlaError::NoTlc { .. } => Exit::Environment,
         TlaError::BadExpectations { .. } | TlaError::BadSpec { .. } => Exit::Internal,
     }

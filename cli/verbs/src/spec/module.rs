@@ -3,7 +3,7 @@ use std::{path::Path, time::Instant};
 
 use anyhow::anyhow;
 use serde_json::{Value as Json, json};
-use synod_tla::{ActionCall, Module, Partial, Report, TlaError, Verdict, Violation};
+use synod_tla::{ActionCall, Limit, Module, Partial, Report, TlaError, Verdict, Violation};
 
 use super::{
     SpecArgs, actions,
@@ -28,21 +28,27 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Result<Exit, Failure> {
         Ok(report) => report,
         Err(no_verdict) => {
             let exit = without_verdict(args, &no_verdict.error, &no_verdict.known);
-            if matches!(no_verdict.error, TlaError::LimitReached { limit: "memory", .. }) && !args.json {
+            if matches!(no_verdict.error, TlaError::LimitReached { limit: Limit::Memory, .. }) && !args.json {
                 eprintln!("note: --simulate looks for a violation in random walks, which need little memory");
             }
             return Ok(exit);
         }
     };
 
-    let verdict = if report.outcome.verdict == Verdict::Holds { Exit::Holds } else { Exit::Violated };
     let name = module.cfg.display().to_string();
     if args.json {
-        println!("{:#}", document(&name, &report, verdict));
+        println!("{:#}", document(&name, &report));
     } else {
         print(&name, &report, began.elapsed().as_secs_f32());
     }
-    timeline.write_own(&name, &report).map(|()| verdict)
+    timeline.write_own(&name, &report).map(|()| exit_of(&report))
+}
+
+fn exit_of(report: &Report) -> Exit {
+    match report.outcome.verdict {
+        Verdict::Holds => Exit::Holds,
+        Verdict::Violated(_) => Exit::Violated,
+    }
 }
 
 pub(super) fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial) -> Exit {
@@ -95,7 +101,7 @@ pub(super) fn print(name: &str, report: &Report, seconds: f32) {
     verdicts::print_with_actions(report);
 }
 
-pub(super) fn document(name: &str, report: &Report, exit: Exit) -> Json {
+pub(super) fn document(name: &str, report: &Report) -> Json {
     let violation = match &report.outcome.verdict {
         Verdict::Holds => None,
         Verdict::Violated(violation) => Some(violation),
@@ -103,7 +109,7 @@ pub(super) fn document(name: &str, report: &Report, exit: Exit) -> Json {
     json!({
         "cfg": name,
         "engine": report.engine.name(),
-        "exit": exit as u8,
+        "exit": exit_of(report) as u8,
         "holds": violation.is_none(),
         "violated": violation.and_then(|it| it.property.as_deref()),
         "counterexample": report.counterexample_json(),

@@ -46,6 +46,7 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
     let mut table = BTreeMap::<_, BTreeMap<_, usize>>::new();
     let mut documents = vec![];
     let mut stale = vec![];
+    let mut unmatched = args.only.clone();
     let jobs = jobs(args);
     let mut last_report = Instant::now();
     for models in folders {
@@ -54,6 +55,7 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
             args.only.is_empty() || args.only.iter().any(|it| format!("{file}: {name}").contains(it))
         };
         let mutants: Vec<_> = mutation.mutants.iter().filter(|it| is_wanted(&it.file, &it.name)).collect();
+        unmatched.retain(|text| !mutants.iter().any(|it| format!("{}: {}", it.file, it.name).contains(text)));
         // Each mutant that is not caught removes its entry. The entries that remain are stale.
         let mut unused = mutation.harmless.clone();
         unused.retain(|(file, name), _| is_wanted(file, name));
@@ -108,8 +110,8 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
         );
     }
 
-    if table.is_empty() {
-        let why = "there is no mutant to try: it takes a model that must hold, and an action with a guard or an assignment that --only admits";
+    if table.is_empty() || !unmatched.is_empty() {
+        let why = "there is no mutant to try: it takes a model that must hold, and an action with a guard or an assignment that each --only admits";
         return Err(TlaError::BadModule {
             path: args.algorithm.as_deref().unwrap_or("tla").into(),
             why: why.into(),

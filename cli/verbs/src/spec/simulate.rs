@@ -71,7 +71,7 @@ fn print_text(args: &SpecArgs, cfg: &str, simulation: &Simulation, seconds: f32)
 
 fn print_json(args: &SpecArgs, cfg: &str, simulation: &Simulation) {
     let mut result = match &simulation.violation {
-        Some(report) => document(cfg, report, Exit::Violated),
+        Some(report) => document(cfg, report),
         None => json!({
             "cfg": cfg,
             "exit": Exit::Inconclusive as u8,

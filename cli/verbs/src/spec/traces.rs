@@ -3,7 +3,7 @@ use std::path::Path;
 
 use anyhow::anyhow;
 use serde_json::json;
-use synod_tla::{Coverage, Module, Partial, TestError, TlaError};
+use synod_tla::{Coverage, Limit, Module, Partial, TestError, TlaError};
 
 use super::{SpecArgs, check::options, module::without_verdict, simulate::walks};
 use crate::{exit::Exit, failure::Failure};
@@ -21,7 +21,7 @@ pub(super) fn write(args: &SpecArgs, file: Option<&Path>, folder: &Path) -> Resu
     let coverage = match paths(args, file, folder) {
         Ok(coverage) => coverage,
         // The usual remedy is TLC, which writes no traces.
-        Err(TestError::Spec(error @ TlaError::LimitReached { limit: "memory", .. })) if !args.json => {
+        Err(TestError::Spec(error @ TlaError::LimitReached { limit: Limit::Memory, .. })) if !args.json => {
             eprintln!("error: {error}\n  try a larger --memory, smaller constants, or a smaller --max-steps");
             return Ok(Exit::Inconclusive);
         }

@@ -1,6 +1,6 @@
 //! Names each option of `synod spec` that the rest of the command line leaves without an effect.
 //!
-//! Scripts may have such a command line, so it gets a warning and still runs.
+//! None of them could change the verdict, so the command gets a warning and still runs.
 
 use super::SpecArgs;
 
