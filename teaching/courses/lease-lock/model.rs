@@ -108,6 +108,7 @@ Becomes(n) == {becomes}
             TlaError::BadModule { path, why } if path.file_stem() == self.module.tla.file_stem() => {
                 self.shown(why)
             }
+            TlaError::Inconclusive { why, .. } => self.shown(why),
             TlaError::Refused { refusal, .. } if self.module.tla == *refusal.file => {
                 self.shown(refusal.construct)
             }
