@@ -92,9 +92,10 @@ fn an_operator_with_io_is_refused_when_it_is_reached_and_not_handed_to_tlc() {
 
 #[test]
 fn a_random_constant_has_one_value_and_gives_no_verdict() {
-    let root = r"EXTENDS Naturals, FiniteSets, TLC
+    let root = r"EXTENDS Naturals, FiniteSets, TLC, Randomization
 Drawn == {RandomElement(1..1000) : round \in 1..9}
-ASSUME Drawn = Drawn /\ Cardinality(Drawn) > 5";
+ASSUME Drawn = Drawn /\ Cardinality(Drawn) > 5
+ASSUME Cardinality(RandomSubset(5, {3, 1, 2})) = 3 /\ RandomSubset(0, {3, 1, 2}) = {}";
     assert!(gap(root, "").starts_with("only one random draw"));
 }
 

@@ -348,9 +348,13 @@ fn only_what_the_cfg_names_is_checked_and_every_assumption() {
 #[test]
 fn files_from_windows_are_read() {
     let saved = |text: &str| format!("\u{feff}{}", text.replace('\n', "\r\n"));
-    let cfg = "INIT Init \\* größer\nNEXT Step\n(* CHECK_DEADLOCK TRUE *)\nCHECK_DEADLOCK\nFALSE\n";
-    let report = model_check(&saved(&module_with_line("Step == /\\ x = 0\n        /\\ Next")), &saved(cfg))
-        .expect("a verdict");
+    let cfg =
+        "INIT Init \\* größer\nNEXT Step\nINVARIANT Low\n(* CHECK_DEADLOCK TRUE *)\nCHECK_DEADLOCK\nFALSE\n";
+    let report = model_check(
+        &saved(&module_with_line("Step == /\\ x = 0\n        /\\ Next\nLow == x < 2")),
+        &saved(cfg),
+    )
+    .expect("a verdict");
     assert_eq!((verdict_text(&report), report.checks_deadlock), ("2 states".into(), false));
 }
 

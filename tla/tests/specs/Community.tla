@@ -1,7 +1,7 @@
 ---- MODULE Community ----
 \* Each operator of the built-in modules, with the values that TLC prints for it. Checking this module with TLC needs a build from
 \* 2026, and the community modules in CLASSPATH.
-EXTENDS Integers, Sequences, TLC, TLCExt, Randomization, SequencesExt, FiniteSetsExt, BagsExt, Bitwise, Graphs
+EXTENDS Integers, Sequences, TLC, TLCExt, SequencesExt, FiniteSetsExt, BagsExt, Bitwise, Graphs
 CONSTANTS M1, M2
 U == INSTANCE UndirectedGraphs
 
@@ -372,6 +372,4 @@ ASSUME AssertEq(5, 3) = FALSE
 ASSUME AssertEq(5, 5) = TRUE
 ASSUME TLCNoOp(5) = 5
 ASSUME TLCNoOp(0) = 0
-ASSUME Cardinality(RandomSubset(5, {3, 1, 2})) = 3
-ASSUME Cardinality(RandomSubset(0, {3, 1, 2})) = 0
 ====
