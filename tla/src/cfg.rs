@@ -86,6 +86,18 @@ pub(crate) fn checked_properties(cfg: &str) -> impl Iterator<Item = (&str, &str)
         .map(|(section, token)| (section, &cfg[token.bytes]))
 }
 
+/// Replaces each keyword of a newer TLC by one whose names are no properties. TLC's new keywords begin with `_`,
+/// and `is_defined` tells them from such names of the spec.
+pub(crate) fn without_unknown_keywords(cfg: &str, is_defined: impl Fn(&str) -> bool) -> String {
+    let mut text = cfg.to_owned();
+    for token in lexemes(cfg).into_iter().rev() {
+        if token.is_name && token.text.starts_with('_') && !is_defined(&token.text) {
+            text.replace_range(token.bytes, "ALIAS");
+        }
+    }
+    text
+}
+
 /// Returns the names on the right of each `<-`.
 pub(crate) fn replacements(cfg: &str) -> impl Iterator<Item = &str> {
     let pairs = lexemes(cfg).into_iter().zip(lexemes(cfg).into_iter().skip(1));

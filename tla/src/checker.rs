@@ -2,10 +2,10 @@
 //!
 //! The built-in engine is this crate's own parser (`translate`) and `search`. It ends as `Unfinished` at a
 //! limit, at a mistake in the spec, or at a construct that it does not support.
-use std::{mem, thread, time::Instant};
+use std::{thread, time::Instant};
 
 use crate::{
-    Engine, Model, Module, NoVerdict, Options, Report, SpecDir, TlaError, Verdict,
+    Engine, Model, Module, NoVerdict, Options, Report, SpecDir, TlaError,
     eval::{Limit, Limits},
     module::texts_from,
     search::{Unfinished, search},
@@ -60,27 +60,13 @@ fn check_with_built_in_engine(
     });
     let threads = options.threads.or(thread::available_parallelism().ok()).map_or(1, usize::from);
     with_a_deep_stack(&module.tla, || {
-        let mut model = translate(&module.tla, &module.cfg, Purpose::Model)?;
+        let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
         let suits_tlc = !model.spec.liveness.is_empty() && model.reductions().is_none();
         let states = if has_tlc && suits_tlc { STATES_BEFORE_TLC } else { usize::MAX };
         let limits =
             Limits { states, time: options.timeout, threads, progress, ..Limits::of_memory(options.memory) };
-        let began = Instant::now();
-        let mut report = search(&model, checks_deadlock, limits.clone())?;
+        let mut report = search(&model, checks_deadlock, limits)?;
         report.warnings.extend(warnings(&model));
-
-        // Such a property passes only if it also holds as an invariant, which its author may have meant.
-        if report.outcome.verdict == Verdict::Holds && !model.predicate_properties.is_empty() {
-            model.spec.invariants = mem::take(&mut model.predicate_properties);
-            model.spec.liveness.clear();
-            let limits = Limits { time: limits.time.saturating_sub(began.elapsed()), ..limits };
-            if let Verdict::Violated(name) = search(&model, checks_deadlock, limits)?.outcome.verdict {
-                report.gap = Some(format!(
-                    "the PROPERTY {name} holds in the initial states, and not in all; write `INVARIANT {name}`"
-                ));
-            }
-        }
-
         report.notes.extend(model.notes);
         // The count of evaluation steps (`work`) depends on how threads are scheduled. Clearing it keeps
         // reports reproducible.

@@ -315,7 +315,7 @@ impl Module {
             return Err(TlaError::BadModule { path: self.tla.clone(), why }.into());
         }
 
-        report.assign_verdicts(&cfg);
+        report.assign_verdicts(&cfg::without_unknown_keywords(&cfg, |name| self.mentions(&[name])));
         report.warnings.extend(warnings);
         report.decide(&self.cfg)
     }

@@ -109,10 +109,6 @@ pub(crate) fn check(module: &Module, settings: Settings) -> Result<Report, Box<N
         report.gap = Some(ONE_DRAW.into());
     }
     if let Ok(model) = model {
-        if let Some((name, _)) = model.predicate_properties.first() {
-            report.gap =
-                Some(format!("TLC checks {name} only in the initial states; write `INVARIANT {name}`"));
-        }
         report.warnings.extend(model.warnings);
     }
     Ok(with_calls(module, report))

@@ -139,8 +139,6 @@ pub(crate) struct TranslatedModel {
     pub(crate) reads_level: bool,
     /// The place of a `RandomElement`.
     pub(crate) draws_at: Option<Location>,
-    /// Each `PROPERTY` without a temporal operator, whose author may have meant an invariant.
-    pub(crate) predicate_properties: NamedFormulas,
     pub(crate) assumptions: Vec<(Location, Expr)>,
     pub(crate) constraints: NamedFormulas,
     pub(crate) action_constraints: NamedFormulas,
@@ -194,7 +192,6 @@ impl TranslatedModel {
             view: None,
             reads_level: false,
             draws_at: None,
-            predicate_properties: Vec::new(),
             assumptions: Vec::new(),
             constraints: Vec::new(),
             action_constraints: Vec::new(),

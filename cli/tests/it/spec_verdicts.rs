@@ -217,6 +217,15 @@ fn the_success_of_tlc_counts_only_after_a_whole_and_sound_search() {
 
 #[cfg(unix)]
 #[test]
+fn a_keyword_of_a_newer_tlc_ends_the_invariants() {
+    let dir = model("spec-keyword", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known _SOMEDAY Init");
+    let output = with_fake_java(&dir, "spec M.tla --engine tlc --json", SUCCESS).output();
+    let properties = json_of(&output)["properties"].to_string();
+    assert!(properties.contains("Known") && !properties.contains("Init"), "{properties}");
+}
+
+#[cfg(unix)]
+#[test]
 fn java_and_its_folder_end_with_synod() {
     let dir = model("spec-killed", &[("M", COUNTER)], "INIT Init NEXT Next");
     let temporary = dir.join("tmp");

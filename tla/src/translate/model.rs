@@ -135,7 +135,6 @@ fn translate_once(
         let formula = lowering.formula(node, context)?;
         model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
         if !is_temporal(&formula) {
-            model.predicate_properties.push((name_of(node).into(), formula.clone()));
             model.warnings.push(format!(
                 "the PROPERTY {0} has no temporal operator, so only the initial states are checked; for all states, write `INVARIANT {0}`",
                 name_of(node)

@@ -96,10 +96,6 @@ Draw == x' = RandomElement(0..9)  Fair == Init /\ [][Next]_x /\ WF_x(Next)  Ends
         ("INIT Init NEXT Next CHECK_DEADLOCK FALSE", "nothing was checked"),
         ("INIT Never NEXT Next", "no state satisfies"),
         ("INIT Init NEXT Draw", "only one random draw"),
-        (
-            "INIT Init NEXT Next PROPERTY Zero",
-            "the PROPERTY Zero holds in the initial states, and not in all",
-        ),
         ("SPECIFICATION Fair CONSTRAINT Zero PROPERTY Ends", "no fair behaviour stays within"),
     ] {
         assert!(gap(body, cfg).starts_with(why), "{cfg}");
@@ -126,8 +122,8 @@ fn a_long_chain_or_list_is_refused_with_its_limit() {
 #[test]
 fn a_state_predicate_as_a_property_has_a_warning() {
     assert!(
-        report(PROPERTIES, "INIT Init NEXT Next PROPERTY Small").warnings[0]
-            .ends_with("write `INVARIANT Small`")
+        report(PROPERTIES, "INIT Init NEXT Next PROPERTY Zero").warnings[0]
+            .ends_with("write `INVARIANT Zero`")
     );
     assert!(report(r"Both == Init /\ [][Next]_x", "INIT Init NEXT Next PROPERTY Both").warnings.is_empty());
 }
