@@ -70,7 +70,8 @@ fn check_module(file: &Path) {
 ///
 /// # Panics
 /// The spec does not allow a step: with the seed, the step, the conjunct that is false, and the state of the
-/// spec. Or the trace spec cannot be read, or no run has an action.
+/// spec. Or there is no verdict: the trace spec cannot be read, no run has an action, or a run leaves the
+/// spec after a fault that the algorithm is not made for.
 #[track_caller]
 pub fn validate<A: Conforms>(seeds: Range<u64>) {
     validate_covering::<A>(seeds, &[]);
@@ -112,14 +113,17 @@ fn accepted_actions<A: Conforms>(specs: &SpecDir, seed: u64) -> Vec<String> {
         Ok(run) => run,
         Err(error) => panic!("seed {seed}: {error}"),
     };
-    let (steps, mut events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
+    let (steps, events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
 
     match follow(specs, A::SPEC, &run.constants, &events, &mut |_| ()) {
         Ok(Followed::Accepted { .. }) => {}
-        // A run may leave the spec at an event with the key `beyond`, which follows a fault that the algorithm
-        // is not made for.
-        Ok(Followed::Rejected(rejected)) if !events[rejected.matched]["beyond"].is_null() => {
-            events.truncate(rejected.matched);
+        Ok(Followed::Rejected(rejected)) if let Some(fault) = events[rejected.matched]["beyond"].as_str() => {
+            panic!(
+                "seed {seed}: no verdict: the run leaves {}.tla at step {}, after a fault that the algorithm is \
+                 not made for: {fault}; remove its class from `FAULTS`, or allow more in `Conforms::synchrony`",
+                A::SPEC,
+                steps[rejected.matched]
+            );
         }
         Ok(Followed::Rejected(rejected)) => {
             let step = steps[rejected.matched];

@@ -134,8 +134,8 @@ pub struct LogOptions {
     /// Validation gives up when more states than this are possible at one line. The default is 10,000. The
     /// work that a search through several logs may do grows with it.
     pub max_states: usize,
-    /// Whether a line is a partial observation: its members may be named like parameters and variables, an
-    /// object may leave out fields, and plain text is skipped. `own`, `nodes`, and `members` other than a
+    /// Whether a line is a partial observation: an object may leave out fields, and plain text is skipped.
+    /// `own`, `nodes`, and `members` other than a
     /// time imply this.
     pub partial: bool,
     /// The roles of members, each as `[ACTION:]PATH=ROLE`. A role is `action`, `node`, `time`, `args`,
@@ -224,8 +224,8 @@ impl LogOptions {
 #[non_exhaustive]
 #[must_use = "a rejected log is a report, and not an error"]
 pub struct LogReport {
-    /// The status is `NotChecked` if the log constrains nothing, or if a misfit may not be the program's
-    /// fault.
+    /// The status is `NotChecked` if the log constrains nothing, a part of it that may be about the spec was
+    /// not compared, a safety property is undecided, or a misfit may not be the program's fault.
     pub status: Status,
     /// The line at which validation has stopped. Only `status` says whether the program is certainly at
     /// fault.
@@ -245,7 +245,7 @@ pub struct LogReport {
     pub not_compared: Vec<String>,
     /// Notes on the parts of the cfg that were ignored.
     pub notes: Vec<String>,
-    /// Reasons to doubt the setup, such as skipped lines or an outdated translation of PlusCal.
+    /// Remarks that cannot change the verdict, such as on skipped lines that are no steps.
     pub warnings: Vec<String>,
 }
 

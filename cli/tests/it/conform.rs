@@ -2,7 +2,7 @@
 //! than their algorithm tolerates.
 use insta::assert_snapshot;
 
-use crate::{copy, exits, fails, folder, own, prints, read_file, report, synod, write_file};
+use crate::{copy, exits, fails, folder, has, own, prints, read_file, report, synod, write_file};
 
 #[test]
 #[ignore = "slow"]
@@ -20,6 +20,28 @@ fn an_answer_with_another_value_is_rejected_at_its_step() {
     write_file(&dir, "edited.jsonl", edited);
     let printed = prints(&dir, "conform edited.jsonl", 1);
     assert_snapshot!(printed, @r#"REJECTED at step 494, after 318 actions: n2 answers c8#2 with {"value":7}, but {"value":null} is expected"#);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_trace_with_gaps_is_validated_whole_or_has_no_verdict() {
+    let dir = folder("conform-gaps");
+    exits(&dir, "run 2pc --seed 3 --ops 30 --sim-time 2s --files trace --out . --whole", 0);
+    let trace = read_file(&dir, "trace.jsonl");
+    let lines = Vec::from_iter(trace.split_inclusive('\n'));
+    let [start, end] = [&lines[..100], &lines[400..]].map(<[&str]>::concat);
+    let gap = "{\"left_out\":300}\n";
+    write_file(&dir, "cut.jsonl", [&start, gap, &end].concat());
+    write_file(&dir, "edited.jsonl", [&start, gap, &end.replace("commit", "abort")].concat());
+    write_file(&dir, "longer.jsonl", [&start, "{\"left_out\":3000000}\n"].concat());
+
+    for verb in ["conform", "net --replay"] {
+        let whole = prints(&dir, &format!("{verb} trace.jsonl"), 0);
+        assert_eq!(prints(&dir, &format!("{verb} cut.jsonl"), 0), whole);
+        has(&prints(&dir, &format!("{verb} edited.jsonl"), 3), "differs from this program's run");
+        has(&prints(&dir, &format!("{verb} longer.jsonl"), 3), "ends before the trace does");
+    }
+    exits(&dir, "conform edited.jsonl --steps 99", 0);
 }
 
 #[test]

@@ -104,6 +104,7 @@ fn mistakes_are_named_with_their_place() {
         // A mistyped agent is not taken for a channel.
         ("pi typo.pi sys", 2),
         ("pi buffer.pi --step 1,2", 2),
+        ("pi buffer.pi tau.0", 2),
     ];
     let mut messages = Vec::new();
     for (line, code) in cases {
@@ -119,6 +120,7 @@ fn mistakes_are_named_with_their_place() {
     error: the process `Stack`, column 1: there is no agent Stack
     error: typo.pi defines no agent sys; did you mean Sys?
     error: --step: there is no move 2, because `(^link)('link<_1>.Cell<in,link> | Cell<link,out>)` has 1 move
+    error: buffer.pi: `tau` would be an ordinary channel; write `t` for a silent move, or rename it
     ");
 }
 

@@ -44,6 +44,20 @@ fn counterexamples_of_version_0_1_end_as_they_did() {
 }
 
 #[test]
+fn a_replay_that_does_not_reproduce_its_file_is_no_pass() {
+    let dir = files("stored-not-reproduced");
+    let text = read_file(&dir, "3pc-seed-2.replay.jsonl");
+    let lines = Vec::from_iter(text.split_inclusive('\n'));
+    for (removed, why) in [(6, "the recorded run violated AC1 Agreement"), (1, "action 1 cannot happen")] {
+        write_file(&dir, "edited", [&lines[..removed], &lines[removed + 1..]].concat().concat());
+        has(&prints(&dir, "replay edited --edited", 3), &format!("? not reproduced: {why}"));
+        assert_eq!(json_of(&exits(&dir, "replay edited --edited --json", 3))["verdict"], "inconclusive");
+        exits(&dir, "shrink edited --edited", 3);
+    }
+    exits(&dir, "replay 3pc-seed-2.replay.jsonl --until 1", 0);
+}
+
+#[test]
 fn tallies_of_version_0_1_add_up() {
     let dir = files("stored-merge");
     let merged = prints(&dir, "sweep --merge sweep-0-of-2.json sweep-1-of-2.json", 0);

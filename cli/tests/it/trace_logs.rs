@@ -335,33 +335,37 @@ fn a_missing_tick_and_a_banner_begin_no_execution() {
 }
 
 #[test]
-fn a_counter_that_falls_within_a_file_gets_a_note() {
-    for (counters, note) in [
-        ([1, 2, 300, 4, 5], "all:7: the counter of a falls from 300 to 4 (1 fall "),
-        ([5, 4, 3, 2, 1], "all:3: the counter of a falls from 5 to 4 (4 falls "),
+fn a_counter_that_falls_prevents_a_verdict_unless_the_log_fills_the_gap() {
+    for (counters, code, verdict) in [
+        ([1, 2, 300, 4, 5], 3, "falls from 300 to 4 at all:7"),
+        ([5, 4, 3, 2, 1], 0, "✓ 5 events"),
+        ([1, 4, 2, 3, 300], 0, "✓ 5 events"),
     ] {
         let log = counters.map(|counter| format!("a {{\"a\":{counter}}}\nworks")).join("\n");
-        has(&report_on("falls", &[&log], "", 0), note);
+        has(&report_on("falls", &[&log], "", code), verdict);
     }
 }
 
 #[test]
-fn a_layout_is_taken_from_the_other_files_or_chosen_and_a_guess_is_named() {
+fn a_layout_is_shown_by_the_files_or_must_be_chosen() {
     let dir = ping("layout");
+    write_file(&dir, "b.log", format!("Listening\n{B}"));
+    has(&prints(&dir, ALL, 0), "b gets ping  b.log:2");
+    fails(&dir, "trace b.log", 3, "b.log: no verdict: each text may be below its clock or above it");
+    has(&prints(&dir, "trace b.log --layout text-first", 0), "b Listening  b.log:2");
+
+    // The ends of this file contradict the other files.
     let without_last_text = B.strip_suffix("passes it on\n").expect("a last text");
     write_file(&dir, "b.log", format!("Listening\n{without_last_text}"));
-    has(&prints(&dir, ALL, 0), "b gets ping  b.log:2");
-    fails(&dir, ALL, 0, "note: b.log: guessed that each text is below its clock");
-    fails(&dir, "trace b.log", 0, "above its clock; if not, use --layout clock-first");
-    has(&prints(&dir, "trace b.log --layout clock-first", 0), "b gets ping  b.log:2");
+    fails(&dir, ALL, 3, "choose with --layout");
+    has(&prints(&dir, &format!("{ALL} --layout clock-first"), 0), "b gets ping  b.log:2");
 
     for (log, step) in [
-        (format!("Listening\n{without_last_text}\n"), "gets ping  b.log:2"),
         (
             format!("Listening\n{}", without_last_text.replace("gets ping", "Initialization Complete")),
             "Complete  b.log:2",
         ),
-        ("fourth\nb {\"b\":5}\nfifth\nb {\"b\":6}\n".to_owned(), "fifth  b.log:2"),
+        ("fourth\nb {\"b\": 5}\nfifth\nb {\"b\": 6}\n".to_owned(), "fourth  b.log:2"),
         ("first\nb {\"b\":1}\n\nfirst\nc {\"c\":1}\n\n".to_owned(), "first  b.log:2"),
     ] {
         write_file(&dir, "b.log", log);
@@ -377,7 +381,7 @@ fn a_log_may_be_cut_at_any_byte_of_either_end() {
     for log in [pairs, &records] {
         for cut in 1..log.len() / 3 {
             write_file(&dir, "all", &log[cut..log.len() - cut]);
-            let steps = prints(&dir, "trace all", 0);
+            let steps = prints(&dir, "trace all --layout clock-first", 0);
             assert!(log != pairs || steps.contains("0 ab y"), "{cut}: {steps}");
         }
     }
@@ -394,13 +398,18 @@ fn a_clock_is_no_text_and_a_text_is_no_clock() {
         write_file(&dir, "b.log", log);
         fails(&dir, ALL, 0, "taken for texts: 1, the first at b.log:2");
     }
+
+    let [one, two, quote] = [1, 2, 99].map(|counter| format!("a {{\"a\":{counter}}}"));
+    has(&report_on("own-quotes", &[&one, "works", &two, &quote], "", 0), "✓ 2 events");
+    has(&report_on("own-quotes", &[&one, &quote], "", 3), "all:2: not understood");
+    has(&report_on("own-quotes", &[&one, &two], "", 0), "✓ 2 events");
 }
 
 #[test]
 fn other_output_between_events_is_counted() {
     let note = "nothing like a clock are left out: 2, the first at all:1";
     let pairs = ["Listening…", "a {\"a\":1}", "works", r#"log: {"level":"info"}"#, "a {\"a\":7}", "works"];
-    has(&report_on("stray", &pairs, "", 0), note);
+    has(&report_on("stray", &pairs, "--layout clock-first", 0), note);
     has(&report_on("stray", &["Listening…", r#"{"node":"a","clock":{"a":1}}"#, "[INFO] bye"], "", 0), note);
 
     let regex = r"--regex (?<host>\w+)\|(?<clock>{.*})\|(?<event>.*)";
@@ -421,6 +430,22 @@ fn stdin_is_read_and_a_folder_or_an_empty_log_is_named() {
     has(&stderr(&program(&dir, "trace .").output()), "trace ./*`");
     write_file(&dir, "empty.log", "");
     fails(&dir, &format!("{ALL} empty.log"), 0, "note: empty.log: no event was found");
+}
+
+/// Each command reads the endless line of `/dev/zero`.
+#[test]
+#[cfg(all(target_os = "linux", feature = "algorithms", feature = "spec"))]
+#[ignore = "slow"]
+fn an_input_beyond_the_memory_is_refused() {
+    let dir = ping("memory");
+    fails(&dir, "trace a.log --memory 10B", 3, "of memory; try a larger --memory");
+    for verb in ["trace", "replay", "shrink", "play", "conform", "net --replay"] {
+        let script = format!("ulimit -v 1000000; exec \"$0\" {verb} /dev/zero");
+        let mut shell = synod_tests_child::Program::new("sh");
+        let output = shell.args(["-c", &script, env!("CARGO_BIN_EXE_synod")]).current_dir(&dir).output();
+        assert_eq!(output.status.code(), Some(3), "{verb}: {output:?}");
+        has(&stderr(&output), "of memory");
+    }
 }
 
 /// Returns the clocks of a run of four processes. Each event may receive from an earlier one.

@@ -17,7 +17,7 @@ use synod_simulator::Scenario;
 
 pub(crate) use synod_lab_core::styles::grouped;
 
-use crate::{algorithms, failure::Failure, files, signals};
+use crate::{algorithms, exit::Exit, failure::Failure, files, signals};
 
 mod fault_model;
 pub(crate) mod check;
@@ -40,6 +40,8 @@ pub(crate) mod run;
 pub(crate) mod shrink;
 pub(crate) mod sweep;
 pub(crate) mod trace;
+#[cfg(any(feature = "spec", feature = "formal"))]
+pub(crate) mod whole_run;
 
 /// Returns whether progress can be shown on a terminal.
 fn is_terminal() -> bool {
@@ -80,6 +82,16 @@ fn unreadable(path: &Path, error: &io::Error) -> String {
         io::ErrorKind::IsADirectory => "it is a folder; name a file in it".to_owned(),
         io::ErrorKind::NotFound => "there is no such file".to_owned(),
         _ => error.to_string(),
+    }
+}
+
+/// Returns the `verdict` of a JSON report.
+fn verdict_word(exit: Exit) -> &'static str {
+    match exit {
+        Exit::Holds => "holds",
+        Exit::Violated => "violated",
+        Exit::Interrupted => "interrupted",
+        _ => "inconclusive",
     }
 }
 

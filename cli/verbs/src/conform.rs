@@ -15,7 +15,7 @@ pub(crate) use check::conform;
 const EXAMPLES: &str = "\
 Examples:
   # Record a run, and validate its trace
-  synod run raft --seed 7 --ops 100 --whole
+  synod run raft --seed 7 --ops 100
   synod conform synod-out/raft-seed-7/trace.jsonl
 
   # Validate any program's log against your own spec
@@ -59,6 +59,11 @@ pub(crate) struct ConformArgs {
     #[arg(long, value_name = "FOLDER")]
     pub export: Option<PathBuf>,
 
+    /// Stop when the process uses this much memory, such as 512MB [default: 8GiB, but on Linux at most a
+    /// third of what the machine, the container and ulimit allow]
+    #[arg(long, value_name = "B", value_parser = args::bytes)]
+    pub memory: Option<usize>,
+
     /// Validate any program's log against this TLA+ module
     #[arg(long, value_name = "FILE", conflicts_with_all = OF_TRACES)]
     pub spec: Option<PathBuf>,
@@ -76,8 +81,8 @@ pub(crate) struct ConformArgs {
     #[arg(long, value_name = "N", requires = "spec", conflicts_with_all = OF_TRACES)]
     pub max_states: Option<NonZeroUsize>,
 
-    /// With --spec: compare the members that are named like parameters and variables, let objects leave out
-    /// fields, and skip plain text. --member, --own and --nodes imply it
+    /// With --spec: let objects leave out fields, and skip plain text.
+    /// --member, --own and --nodes imply it
     #[arg(long, requires = "spec", conflicts_with_all = OF_TRACES)]
     pub partial: bool,
 

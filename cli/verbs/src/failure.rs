@@ -22,6 +22,11 @@ impl Failure {
         Failure { exit: Exit::Environment, error: error.into() }
     }
 
+    /// Reports why there is no verdict.
+    pub(crate) fn inconclusive(error: impl Into<anyhow::Error>) -> Failure {
+        Failure { exit: Exit::Inconclusive, error: error.into() }
+    }
+
     /// Reports a bug in Synod.
     pub(crate) fn internal(error: impl Into<anyhow::Error>) -> Failure {
         Failure { exit: Exit::Internal, error: error.into() }

@@ -31,13 +31,18 @@ static OPEN: Mutex<Vec<Weak<Mutex<Unfinished>>>> = Mutex::new(Vec::new());
 
 /// Removes all unfinished files, and ends the program with the exit code of Ctrl-C.
 pub(crate) fn abandon() -> ! {
+    abandon_with(Exit::Interrupted)
+}
+
+/// Removes all unfinished files, and ends the program.
+pub(crate) fn abandon_with(exit: Exit) -> ! {
     for unfinished in lock(&OPEN).iter().filter_map(Weak::upgrade) {
         let mut unfinished = lock(&unfinished);
         unfinished.clear();
         // The lock is never released, so that no other thread writes another file.
         std::mem::forget(unfinished);
     }
-    std::process::exit(Exit::Interrupted as i32)
+    std::process::exit(exit as i32)
 }
 
 /// Takes a lock even if a thread panicked with it: the lists behind it are valid at any time.

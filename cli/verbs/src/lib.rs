@@ -38,6 +38,7 @@ mod files;
 mod film;
 mod help;
 mod lin;
+mod memory;
 mod suggestions;
 #[cfg(feature = "nodes")]
 mod nodes;

@@ -94,13 +94,14 @@ impl Program {
 
     /// Describes what a reader of textbooks would take for another process: a channel named `tau`, and a
     /// restriction of a name that an agent below it uses as a constant.
-    pub fn warnings(&self, processes: &[Process]) -> Vec<String> {
+    pub fn likely_mistake(&self, processes: &[Process]) -> Option<String> {
         let has =
             |constants: &[u32], name: &str| constants.iter().any(|it| self.globals[*it as usize] == name);
         let (is_reached, constants) = self.reached(processes);
-        let mut warnings = Vec::new();
         if has(&constants, "tau") {
-            warnings.push("`tau` is an ordinary channel here; a silent move is written `t`".to_owned());
+            return Some(
+                "`tau` would be an ordinary channel; write `t` for a silent move, or rename it".to_owned(),
+            );
         }
         let restrictions =
             self.nodes.iter().zip(is_reached).filter_map(|(node, is_reached)| match &node.term {
@@ -110,13 +111,10 @@ impl Program {
         let names = restrictions.flat_map(|(names, next)| names.iter().map(move |name| (name, next)));
         // Each look below a restriction may walk the whole program, so their number is bounded.
         let mut suspects = names.filter(|(name, _)| has(&constants, name)).take(100);
-        if let Some((name, _)) = suspects.find(|(name, next)| has(&self.globals_of(&[Process(*next)]), name))
-        {
-            warnings.push(format!(
-                "(^{name}) does not bind the constant `{name}` in the agents that it calls; pass the name to them as a parameter"
-            ));
-        }
-        warnings
+        let (name, _) = suspects.find(|(name, next)| has(&self.globals_of(&[Process(*next)]), name))?;
+        Some(format!(
+            "(^{name}) does not bind the constant `{name}` in the agents that it calls; pass the name to them as a parameter, or rename one of the two"
+        ))
     }
 
     /// Returns the free names of these processes, and of the agents that they call.

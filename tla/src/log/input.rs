@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde_json::{Deserializer, Map, Value as Json};
 use synod_cli_encoding::Reader;
 
-use super::LogError;
+use super::{LogError, legend::Legend};
 
 pub(super) const EXAMPLE: &str = r#"{"action": "Acquire", "args": ["ann"], "state": {"token": 4}}"#;
 
@@ -43,16 +43,18 @@ pub(super) struct Objects<'a> {
     line: u64,
     is_in_array: bool,
     allows_text: bool,
+    legend: &'a Legend<'a>,
     /// The lines of plain text that were skipped.
     pub(super) text_lines: Occurrences,
     /// The last line, if it was skipped because it is cut off.
     pub(super) cut_line: Option<u64>,
-    /// The first line of text that ends within an object.
+    /// The first line of text that ends within an object, or has an invalid one that names an action.
     pub(super) broken_line: Option<u64>,
 }
 
 impl<'a> Objects<'a> {
-    pub(super) fn new(mut log: Box<dyn Read + 'a>, allows_text: bool) -> Result<Self, LogError> {
+    pub(super) fn new(mut log: Box<dyn Read + 'a>, legend: &'a Legend<'a>) -> Result<Self, LogError> {
+        let allows_text = legend.is_partial;
         let mut head = Vec::new();
         log.by_ref().take(2).read_to_end(&mut head)?;
         if head == [0x1f, 0x8b] {
@@ -69,6 +71,7 @@ impl<'a> Objects<'a> {
             line: 1,
             is_in_array: false,
             allows_text,
+            legend,
             text_lines: Occurrences::default(),
             cut_line: None,
             broken_line: None,
@@ -134,10 +137,18 @@ impl<'a> Objects<'a> {
         }
 
         let start = text.windows(2).position(|pair| pair == b"{\"");
-        match start.map(|start| serde_json::from_slice(&text[start..])) {
+        let is_cut = match start.map(|start| serde_json::from_slice(&text[start..])) {
             Some(Ok(object)) => return Ok(Some((line, object))),
-            Some(Err(error)) if error.is_eof() => self.broken_line = self.broken_line.or(Some(line)),
-            _ => {}
+            Some(Err(error)) => error.is_eof(),
+            None => false,
+        };
+        if is_cut && self.line == line {
+            self.cut_line = Some(line);
+            return Ok(None);
+        }
+
+        if is_cut || self.legend.has_quoted_action(&String::from_utf8_lossy(&text)) {
+            self.broken_line.get_or_insert(line);
         }
         self.text_lines.add(line);
         Ok(None)

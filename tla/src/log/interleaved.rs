@@ -130,9 +130,9 @@ impl Validation<'_, '_> {
         let violated = self.violated_names();
         for (name, ..) in all {
             let doubt = if violated.contains(&**name) {
-                "it holds in the behaviour that was found, but another that may fit violates it"
+                "it holds in the behaviour that was found, but another that may fit violates it; log more, or pass --clock-skew"
             } else if !has_seen_all {
-                "it holds in the behaviour that was found, and too many others may fit"
+                "it holds in the behaviour that was found, and too many others may fit; raise --max-states, pass --clock-skew, or give a --cfg without it"
             } else {
                 continue;
             };

@@ -109,6 +109,19 @@ impl<'a> Legend<'a> {
         })
     }
 
+    /// Returns whether a text has the member of the action with the name of one, as in `'action': 'Send'`.
+    pub(super) fn has_quoted_action(&self, text: &str) -> bool {
+        let is_member = |name: &str| {
+            self.paths(Role::Action, None).chain(["action"]).any(|path| path.rsplit('.').next() == Some(name))
+        };
+        let is_action = |text: &str| match self.declared_action(text) {
+            Some(declared) => declared.is_some(),
+            None => self.vocabulary.action_like(text).is_some(),
+        };
+        let parts = Vec::from_iter(text.split(['"', '\'']));
+        parts.windows(3).any(|it| is_member(it[0]) && it[1].trim() == ":" && is_action(it[2]))
+    }
+
     /// Returns the paths that were declared with a role, for the lines of an action.
     pub(super) fn paths<'s>(&'s self, role: Role, action: Option<&'s str>) -> impl Iterator<Item = &'s str> {
         self.members_of(action).filter(move |member| member.role == role).map(|member| &*member.path)

@@ -49,11 +49,11 @@ pub(super) fn read_step(
     let node = node_paths.find_map(|path| Some((path, find(object, path)?.clone())));
 
     step.read_declared(object)?;
+    match find(object, group) {
+        Some(Json::Object(members)) if !group.is_empty() => step.read_by_name(members)?,
+        _ => step.read_by_name(object)?,
+    }
     if legend.is_partial {
-        match find(object, group) {
-            Some(Json::Object(members)) if !group.is_empty() => step.read_by_name(members)?,
-            _ => step.read_by_name(object)?,
-        }
         step.apply_node(node, object)?;
     }
     step.finish(time)
@@ -172,7 +172,8 @@ impl Step<'_> {
             let name = parts.next().unwrap_or_default();
             let fields: Vec<_> = parts.map(String::from).collect();
 
-            if (TIMES.contains(&name) || LEVELS.contains(&name)) && !json.is_i64() {
+            let is_declared_time = self.legend.paths(Role::Time, self.action).any(|time| time == path);
+            if is_of_logger(name) && !json.is_i64() || is_declared_time && !self.legend.is_partial {
                 members.insert(path, json);
             } else if let Some(index) = position(self.parameters, name) {
                 put(self.argument(index)?, &fields, json, &path)?;
@@ -254,6 +255,10 @@ impl Step<'_> {
             ..LogLine::default()
         })
     }
+}
+
+pub(super) fn is_of_logger(member: &str) -> bool {
+    TIMES.contains(&member) || LEVELS.contains(&member)
 }
 
 /// Finds a name, or else one that is spelled alike, as `voted_for` and `votedFor` are.

@@ -13,7 +13,7 @@ use super::{
     input::{EXAMPLE, Object, Objects, Occurrences},
     legend::{Legend, Role, as_key, find, json_or_text, take},
     line::{INIT, LogLine},
-    members::{position, read_step},
+    members::{is_of_logger, position, read_step},
 };
 use crate::{explain::shortened, expr::Expr};
 
@@ -46,8 +46,10 @@ pub(super) struct Source<'a> {
     mentions: BTreeMap<&'a String, (u64, String)>,
     /// The first skipped line in which some member names an action, and the path of that member.
     likely_action: Option<(u64, String)>,
-    /// A warning about the first member that is named like a variable or parameter, and was not compared.
-    misplaced: Option<String>,
+    /// The first line without an action that looks like a step, and the path of the member that shows it.
+    likely_step: Option<(u64, String)>,
+    /// The indices of the variables that some line has given.
+    compared_variables: BTreeSet<usize>,
 }
 
 impl<'a> Source<'a> {
@@ -58,7 +60,7 @@ impl<'a> Source<'a> {
         legend: &'a Legend<'a>,
     ) -> Result<Self, LogError> {
         Ok(Source {
-            objects: Objects::new(log, legend.is_partial).map_err(|error| error.in_log(name.as_deref()))?,
+            objects: Objects::new(log, legend).map_err(|error| error.in_log(name.as_deref()))?,
             name,
             legend,
             node: node.map(|node| json_or_text(node)),
@@ -73,7 +75,8 @@ impl<'a> Source<'a> {
             other_texts: BTreeSet::new(),
             mentions: BTreeMap::new(),
             likely_action: None,
-            misplaced: None,
+            likely_step: None,
+            compared_variables: BTreeSet::new(),
         })
     }
 
@@ -141,6 +144,7 @@ impl<'a> Source<'a> {
         if !self.has_specific_step && action.is_some() {
             self.has_specific_step = !line.state.is_empty() || line.action != self.name_of_next();
         }
+        self.compared_variables.extend(line.state.keys());
         self.note_unused(&line, name, object);
         Ok(Some(line))
     }
@@ -200,8 +204,29 @@ impl<'a> Source<'a> {
             ));
         } else {
             self.without_action.add(number);
+            if self.likely_step.is_none() {
+                self.likely_step = self.sign_of_a_step(object.clone()).map(|path| (number, path));
+            }
         }
         Ok(None)
+    }
+
+    /// Returns a member that names an action, or in the plain form one that is named like a variable.
+    fn sign_of_a_step(&self, mut object: Object) -> Option<String> {
+        for path in self.legend.paths(Role::Ignored, None) {
+            take(&mut object, path);
+        }
+        let variable =
+            object.keys().find(|name| !self.legend.is_partial && self.variable_like(name).is_some());
+        self.member_with_action(&object).or(variable.cloned())
+    }
+
+    /// Returns the index of the variable that the end of this path is named like.
+    fn variable_like(&self, path: &str) -> Option<usize> {
+        if is_of_logger(path) {
+            return None;
+        }
+        position(&self.legend.vocabulary.model.spec.vars, path.rsplit('.').next()?)
     }
 
     fn member_with_action(&self, object: &Object) -> Option<String> {
@@ -234,22 +259,6 @@ impl<'a> Source<'a> {
         let paths = self.not_compared.entry(action).or_default();
 
         for (name, member) in unused {
-            if self.misplaced.is_none() && line.is_strict() && !paths.contains(&name) {
-                let warning = |rule| {
-                    Some(format!(
-                        "`{name}` in line {} was not compared; {rule}, unless you pass --partial",
-                        line.number
-                    ))
-                };
-                if position(&vocabulary.model.spec.vars, &name)
-                    .is_some_and(|index| !line.state.contains_key(&index))
-                {
-                    self.misplaced = warning("a variable belongs in `state`");
-                } else if line.arguments.is_none() && position(parameters, &name).is_some() {
-                    self.misplaced = warning("an argument belongs in `args`");
-                }
-            }
-
             match member {
                 _ if paths.len() >= MAX_MEMBERS => paths.extend(["…".into()]),
                 Json::Object(inner) => {
@@ -260,27 +269,43 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// Fails if a skipped line is damaged, or may stand for an action that this log has no line of. A
-    /// rejection may be due to that.
-    pub(super) fn check_skipped_messages(&self, unlogged: &[String]) -> Result<(), LogError> {
-        if let Some(line) = self.objects.broken_line {
-            let why =
-                "the steps do not fit, and the object in this line is cut off; complete or remove it".into();
-            return Err(LogError::BadLine { line, why }.in_log(self.name.as_deref()));
-        }
+    /// Returns a skipped line that may be a step, with the remedy. Either verdict may be due to its absence.
+    /// A message may mention the actions of this log and the `known` ones without being a step.
+    pub(super) fn skipped_step(&self, known: &[String]) -> Option<LogError> {
+        let is_missing = |action: &String| !self.not_compared.contains_key(action) && !known.contains(action);
 
-        let is_missing =
-            |action: &String| !self.not_compared.contains_key(action) && !unlogged.contains(action);
-        let Some((action, (line, text))) = self.mentions.iter().find(|(action, _)| is_missing(action)) else {
-            return Ok(());
+        let (line, remedy) = if let Some(line) = self.objects.broken_line {
+            (line, "its object is cut off or invalid; repair or remove it".to_owned())
+        } else if let Some((line, path)) = &self.likely_step {
+            let ignore = quote(&format!("{path}=ignore")).into_owned();
+            (*line, format!("it has `{path}`, but no `action`; add that, or pass --member {ignore}"))
+        } else {
+            let (action, (line, text)) = self.mentions.iter().find(|(action, _)| is_missing(action))?;
+            let [step, other] = [action.as_str(), "ignore"]
+                .map(|meaning| quote(&format!("{}={meaning}", abbreviated(text))).into_owned());
+            (*line, format!("pass --action {step} if it is one, or else --action {other}"))
         };
+        let why = format!("this line was skipped, and may be a step: {remedy}");
+        Some(LogError::BadLine { line, why }.in_log(self.name.as_deref()))
+    }
 
-        let [step, other] = [action.as_str(), "ignore"]
-            .map(|meaning| quote(&format!("{}={meaning}", abbreviated(text))).into_owned());
-        let why = format!(
-            "the steps do not fit, and this line was skipped; pass --action {step} if it is a step, or else --action {other}"
-        );
-        Err(LogError::BadLine { line: *line, why }.in_log(self.name.as_deref()))
+    /// Names a member that is named like a variable, if no line has given that variable in another way.
+    pub(super) fn uncompared_variable(&self) -> Option<String> {
+        for path in self.not_compared.values().flatten() {
+            if let Some(index) = self.variable_like(path)
+                && !self.compared_variables.contains(&index)
+                && self.legend.members.iter().all(|member| member.path != *path)
+            {
+                let variable = &self.legend.vocabulary.model.spec.vars[index];
+                let [compare, ignore] = [format!("{path}=var:{variable}"), format!("{path}=ignore")];
+                return Some(format!(
+                    "`{path}` is named like a variable, and was not compared; pass --member {} or --member {}",
+                    quote(&compare),
+                    quote(&ignore)
+                ));
+            }
+        }
+        None
     }
 
     /// Returns a reason why this log may lack a step that another log depends on.
@@ -291,6 +316,12 @@ impl<'a> Source<'a> {
                 "line {line} of {name} is cut off, and the other logs may depend on it; complete or remove it"
             ));
         }
+        self.why_unread()
+    }
+
+    /// Returns a reason if this is one of several logs, and all its lines were skipped.
+    pub(super) fn why_unread(&self) -> Option<String> {
+        let name = self.name.as_ref()?;
         let skipped = self.without_action.count + self.other_messages.count + self.objects.text_lines.count;
         (!self.has_lines && skipped > 0).then(|| format!("no line of {name} is a step; pass --member PATH=action and --action TEXT=ACTION, or leave it out"))
     }
@@ -316,7 +347,6 @@ impl<'a> Source<'a> {
             }
         }
         warnings.extend(self.objects.cut_line.map(|line| format!("line {line} is cut off, and was skipped")));
-        warnings.extend(self.misplaced.clone());
 
         let prefix = self.name.as_ref().map(|name| format!("{name}: ")).unwrap_or_default();
         warnings.iter().map(|warning| format!("{prefix}{warning}")).collect()

@@ -46,12 +46,12 @@ pub(super) fn validate_lines(
     } else {
         interleaved::validate(&task, &mut sources, Vec::new())?
     };
-    if outcome.status == Status::Violated {
-        for source in &sources {
-            source.check_skipped_messages(&task.unlogged)?;
-        }
+    if outcome.status == Status::Violated
+        && let Some(error) = sources.iter().find_map(|source| source.skipped_step(&task.unlogged))
+    {
+        return Err(error);
     }
-    Ok(outcome.report(&legend, &sources))
+    Ok(outcome.report(&legend, &sources, &task.unlogged))
 }
 
 pub(super) struct Task<'a> {
@@ -136,7 +136,7 @@ impl Outcome {
         self.evaluation_error.clone_from(&stepper.evaluation_error);
     }
 
-    fn report(mut self, legend: &Legend<'_>, sources: &[Source<'_>]) -> LogReport {
+    fn report(mut self, legend: &Legend<'_>, sources: &[Source<'_>], unlogged: &[String]) -> LogReport {
         let model = legend.vocabulary.model;
         if self.status == Status::Holds && self.steps == 0 {
             self.status = Status::NotChecked(format!(
@@ -159,17 +159,15 @@ impl Outcome {
             }
         }
 
+        let undecided = properties(&model.spec).into_iter().find_map(|(name, ..)| {
+            let why = self.doubt_about(name)?;
+            Some(format!("the steps fit, but {name} is undecided: {why}"))
+        });
+
         let mut warnings = [&model.warnings[..], &model.own_warnings].concat();
         warnings.extend(sources.iter().flat_map(Source::warnings));
         if self.status == Status::Holds {
             warnings.extend(self.evaluation_error.map(|(line, why)| evaluation_error_text(line, &why)));
-            for (index, member) in legend.members.iter().enumerate() {
-                if member.role != Role::Ignored
-                    && !sources.iter().any(|source| source.found_members.contains(&index))
-                {
-                    warnings.push(format!("--member: no line has `{}`", member.path));
-                }
-            }
             if !sources.iter().any(|source| source.has_values) {
                 self.notes.push(
                     "no line has `args` or `state`, so only the order of the actions was checked".into(),
@@ -177,6 +175,12 @@ impl Outcome {
             }
         }
 
+        // The verdicts on the properties are about the steps that were read, so they come before this.
+        if self.status == Status::Holds
+            && let Some(why) = unread_part(legend, sources, unlogged).or(undecided)
+        {
+            self.status = Status::NotChecked(why);
+        }
         if self.status != Status::Violated {
             self.notes.extend(note_on_open_parameters(sources));
         }
@@ -206,16 +210,48 @@ impl Outcome {
             "the search has reached its limit".into()
         } else if self.status != Status::Holds {
             "the log constrains nothing".into()
-        } else if let Some(doubt) = self.doubts.get(property) {
-            doubt.clone()
+        } else if let Some(doubt) = self.doubt_about(property) {
+            doubt
         } else if model.spec.liveness.iter().any(|(name, _)| **name == *property) {
             "only invariants and action properties are checked on a log".into()
-        } else if let Some((line, _)) = &self.evaluation_error {
-            format!("some possible states are unknown at line {line}")
         } else {
             return Status::Holds;
         })
     }
+
+    /// Returns why a property may not hold, although the steps fit.
+    fn doubt_about(&self, property: &str) -> Option<String> {
+        if let Some(doubt) = self.doubts.get(property) {
+            return Some(doubt.clone());
+        }
+        let (line, _) = self.evaluation_error.as_ref()?;
+        Some(format!("some possible states are unknown at line {line}; log more variables"))
+    }
+}
+
+/// Names a part of the logs, or of the options, that may be about the spec and was not compared with it.
+fn unread_part(legend: &Legend<'_>, sources: &[Source<'_>], unlogged: &[String]) -> Option<String> {
+    let mut known = unlogged.to_vec();
+    known.extend(sources.iter().flat_map(|source| source.not_compared.keys().cloned()));
+    for source in sources {
+        let skipped = source.skipped_step(&known).map(|error| error.to_string());
+        if let Some(why) = skipped.or_else(|| source.why_unread()).or_else(|| source.uncompared_variable()) {
+            return Some(why);
+        }
+    }
+
+    for (index, member) in legend.members.iter().enumerate() {
+        let is_compared = !matches!(member.role, Role::Action | Role::Time | Role::Json | Role::Ignored);
+        let is_found = sources.iter().any(|source| source.found_members.contains(&index));
+        let is_expected = member
+            .action
+            .as_ref()
+            .is_none_or(|action| sources.iter().any(|source| source.not_compared.contains_key(action)));
+        if is_compared && is_expected && !is_found {
+            return Some(format!("no line has `{}`; correct its --member, or leave that out", member.path));
+        }
+    }
+    None
 }
 
 /// Names the parameters that some log never gives. If one of them is the node, a line may pass as the step of

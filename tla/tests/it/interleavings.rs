@@ -94,6 +94,14 @@ fn random_line(random: &mut Random, node: usize) -> String {
     format!("{{\"action\":\"A{}\",\"n\":{node}{argument}{state}}}\n", random.below(4))
 }
 
+/// Returns the verdict on whether some behaviour fits, even if another one leaves the invariant undecided.
+fn status(spec: &Spec, logs: &[impl AsRef<[u8]>]) -> Status {
+    match spec.validate(logs).unwrap().status {
+        Status::NotChecked(why) if why.starts_with("the steps fit, but Safe") => Status::Holds,
+        status => status,
+    }
+}
+
 /// Returns the logs of a real run, half of the time with one more line that need not fit.
 fn random_logs(random: &mut Random, spec: &Spec) -> [Vec<String>; 3] {
     let mut logs = [const { Vec::new() }; 3];
@@ -102,7 +110,7 @@ fn random_logs(random: &mut Random, spec: &Spec) -> [Vec<String>; 3] {
         // The search tries the first log first, so a run that begins with the last makes it backtrack.
         let node = if run.is_empty() { 2 } else { random.below(3) };
         let line = random_line(random, node);
-        if run.lines().count() < 6 && spec.validate(&[run.clone() + &line]).unwrap().status == Status::Holds {
+        if run.lines().count() < 6 && status(spec, &[run.clone() + &line]) == Status::Holds {
             run += &line;
             logs[node].push(line);
         }
@@ -122,8 +130,7 @@ fn some_order_fits(spec: &Spec, prefix: &str, logs: &[&[String]]) -> bool {
         let longer = format!("{prefix}{line}");
         let mut logs = logs.to_vec();
         logs[index] = rest;
-        if spec.validate(&[&longer]).unwrap().status == Status::Holds && some_order_fits(spec, &longer, &logs)
-        {
+        if status(spec, &[&longer]) == Status::Holds && some_order_fits(spec, &longer, &logs) {
             return true;
         }
     }
@@ -140,17 +147,12 @@ fn compare_with_all_interleavings(seeds: std::ops::Range<u64>) {
         let fits = some_order_fits(&spec, "", &logs.each_ref().map(Vec::as_slice));
         let logs = logs.map(|lines| lines.concat());
         let expected = if fits { Status::Holds } else { Status::Violated };
-        assert_eq!(
-            spec.validate(&logs).unwrap().status,
-            expected,
-            "seed {seed}\n{text}\n{}",
-            logs.join("\n")
-        );
+        assert_eq!(status(&spec, &logs), expected, "seed {seed}\n{text}\n{}", logs.join("\n"));
         counts[usize::from(fits)] += 1;
 
         // A tiny limit makes the later strategies and the relaxed specs decide.
         let options = spec.options.clone().max_states(2);
-        let status = spec.with(options).validate(&logs).unwrap().status;
+        let status = status(&spec.with(options), &logs);
         assert!(
             status == expected || matches!(status, Status::NotChecked(_)),
             "seed {seed} with a tiny limit"
@@ -286,7 +288,10 @@ fn a_search_past_its_limit_is_not_checked() {
 #[test]
 fn a_property_holds_only_if_it_does_in_each_interleaving() {
     let spec = network("INVARIANTS Ahead Natural");
-    spec.assert_logs(&["Send[0]", "Send[1]"], "accepted 2 | Ahead NotChecked … Natural Holds");
+    spec.assert_logs(
+        &["Send[0]", "Send[1]"],
+        "undecided the steps fit, but Ahead … Ahead NotChecked … Natural Holds",
+    );
     spec.assert_logs(&["Send[0]", r#"Take[1,{"from":0}]; Send[1]"#], "rejected 1 … Ahead Violated");
 }
 

@@ -77,6 +77,23 @@ fn a_skipped_message_that_may_be_a_step_is_asked_about() {
 }
 
 #[test]
+fn a_log_is_not_accepted_while_a_part_of_it_may_be_unread() {
+    let spec = election(members(["msg=action"]));
+    let first = r#"{"msg": "RequestVote"}"#;
+    for (second, expected) in [
+        (r#"{"msg": "granted a vote"}"#, "undecided line 2 … vote=Grant"),
+        ("INFO {\"msg\": \"Gra\n", "undecided line 2 … cut off"),
+        ("{'msg': 'Grant'}", "undecided line 2 … invalid"),
+        (r#"INFO {"msg": "Gra"#, "accepted 1"),
+        ("INFO got {'kind': 'Grant'}", "accepted 1"),
+    ] {
+        spec.assert_raw_log(format!("{first}\n{second}"), expected);
+    }
+    spec.assert_raw_logs(&[first, "votes for n1"], "undecided no line of log1 is a step");
+    election(members(["msg=action", "trem=var:x"])).assert_raw_log(first, "undecided no line has `trem`");
+}
+
+#[test]
 fn a_key_that_a_growing_map_lacks_is_a_violation() {
     let definitions =
         r"Init == x = <<>> /\ y = 0 Put(k) == x' = (k :> 1) @@ x /\ y' = y Next == \E k \in STRING : Put(k)";
@@ -86,9 +103,9 @@ fn a_key_that_a_growing_map_lacks_is_a_violation() {
 #[test]
 fn a_named_argument_is_compared_or_listed() {
     let log = r#"{"action": "RequestVote", "node": "n1"} {"action": "Grant", "node": "n1", "id": 4}"#;
-    election(LogOptions::default())
-        .assert_raw_log(log, r#"accepted 2 … --partial … not compared ["node", "Grant:id"]"#);
-    election(LogOptions::default().partial(true)).assert_raw_log(log, "rejected … m.from # node");
+    let spec = election(LogOptions::default());
+    spec.assert_raw_log(log, "rejected … m.from # node");
+    spec.assert_raw_log(log.replacen("n1", "n2", 1), r#"accepted 2 … not compared ["Grant:id"]"#);
     election(LogOptions::default().partial(true))
         .assert_log("RequestVote", "accepted … for node of RequestVote");
 }

@@ -193,9 +193,10 @@ fn a_property_is_decided_only_if_all_fitting_behaviours_agree() {
     let coin = spec(definitions, "INVARIANTS Zero Odd");
     coin.assert_log(
         r#"Toss; Toss@{"x":0}"#,
-        "accepted 2 | Zero NotChecked … violate it at line 1 … Odd NotChecked",
+        "undecided the steps fit, but … Zero NotChecked … violate it at line 1 … Odd NotChecked",
     );
-    coin.assert_log(r#"Toss; Toss@{"x":0,"y":0}"#, "accepted 2 | Zero Holds");
+    coin.assert_log(r#"Toss; Toss@{"x":0,"y":0}"#, "undecided the steps fit, but Odd … Zero Holds");
+    spec(definitions, "INVARIANT Zero").assert_log(r#"Toss; Toss@{"x":0,"y":0}"#, "accepted 2 | Zero Holds");
     coin.assert_log(r#"Toss; Toss@{"x":0,"y":1}"#, "rejected 2 … Zero at line 1 … Zero Violated");
 }
 
@@ -342,8 +343,17 @@ fn a_choice_that_only_orders_a_fold_leaves_no_doubt() {
 }
 
 #[test]
-fn a_variable_outside_state_gets_a_warning() {
+fn a_member_that_is_named_like_a_variable_is_compared_or_prevents_a_verdict() {
     let spec = spec(r"Init == x = 0 /\ y = 0 Set == x' = 1 /\ y' = 1 Next == Set", "");
-    let line = r#"{"action": "Set", "x": 7, "y": 7, "state": {"x": 1}}"#;
-    spec.assert_raw_log([line; 2].join("\n"), "accepted 2 … `y` in line 1 was not compared");
+    for (rest, expected) in [
+        (r#""y": 1"#, "accepted 1"),
+        (r#""y": 7"#, "rejected 1 … y is 7 in the log"),
+        (r#""x": 7, "state": {"x": 1}"#, "error line 1: `x` contradicts"),
+        (r#""vars": {"y": 7}"#, "undecided `vars.y` … vars.y=var:y"),
+        (r#""peer": {"y": 7}, "y": 1"#, "accepted 1"),
+        (r#""x": 1} {"y": 7"#, "undecided line 1 … `y`, but no `action`"),
+        (r#""x": 1} {"acton": "Set""#, "undecided line 1 … `acton`, but no `action`"),
+    ] {
+        spec.assert_raw_log(format!(r#"{{"action": "Set", {rest}}}"#), expected);
+    }
 }

@@ -16,8 +16,9 @@ use bytesize::ByteSize;
 use clap::Args;
 use indicatif::ProgressBar;
 use serde_json::Value;
+use synod_lab_core::memory::default_limit;
 
-use super::{check::progress, grouped, interruptible, open_bytes};
+use super::{check::progress, grouped, interruptible, open_bytes, verdict_word};
 use crate::{
     args::{bytes, integer_in},
     exit::Exit,
@@ -40,14 +41,16 @@ pub(crate) struct Limits {
     #[arg(long, value_name = "D", default_value = "5m", value_parser = humantime::parse_duration, allow_hyphen_values = true)]
     timeout: Duration,
 
-    /// Memory limit of the search, such as 512MB or 4GiB
-    #[arg(long, value_name = "B", default_value = "2GiB", value_parser = bytes)]
-    memory: usize,
+    /// Memory limit of the search, such as 512MB [default: 2GiB, but on Linux at most a third of what the
+    /// machine, the container and ulimit allow]
+    #[arg(long, value_name = "B", value_parser = bytes)]
+    memory: Option<usize>,
 }
 
 /// Enforces the limits of a search, and shows its progress.
 struct SearchLimiter<'a> {
     limits: &'a Limits,
+    memory: usize,
     began: Instant,
     interrupted: Arc<AtomicBool>,
     bar: ProgressBar,
@@ -62,6 +65,7 @@ impl SearchLimiter<'_> {
         let bar = progress();
         SearchLimiter {
             limits,
+            memory: limits.memory.unwrap_or_else(|| default_limit(2)),
             began: Instant::now(),
             interrupted,
             bar,
@@ -72,7 +76,7 @@ impl SearchLimiter<'_> {
 
     /// Updates the progress bar, and returns whether the search may continue. If not, `stop` has the reason.
     fn goes_on(&mut self, states: usize, bytes: usize) -> bool {
-        let Limits { max_states, timeout, memory } = self.limits;
+        let Limits { max_states, timeout, .. } = self.limits;
         let elapsed = self.began.elapsed();
         if elapsed > self.next_redraw {
             self.next_redraw = elapsed + Duration::from_millis(200);
@@ -82,8 +86,8 @@ impl SearchLimiter<'_> {
             "interrupted".to_owned()
         } else if states > *max_states {
             format!("the limit of {} states is reached; raise --max-states", grouped(*max_states as u64))
-        } else if bytes > *memory {
-            format!("the memory limit of {} is reached; raise --memory", ByteSize(*memory as u64))
+        } else if bytes > self.memory {
+            format!("the memory limit of {} is reached; raise --memory", ByteSize(self.memory as u64))
         } else if elapsed >= *timeout {
             format!("the time limit of {} is reached; raise --timeout", humantime::format_duration(*timeout))
         } else {
@@ -104,13 +108,13 @@ impl SearchLimiter<'_> {
             report.row("stopped", stop);
             report.require(None);
         }
-        let (exit, verdict) = match report.verdict {
-            _ if self.interrupted.load(Ordering::Relaxed) => (Exit::Interrupted, "interrupted"),
-            Some(true) => (Exit::Holds, "holds"),
-            Some(false) => (Exit::Violated, "violated"),
-            None => (Exit::Inconclusive, "inconclusive"),
+        let exit = match report.verdict {
+            _ if self.interrupted.load(Ordering::Relaxed) => Exit::Interrupted,
+            Some(true) => Exit::Holds,
+            Some(false) => Exit::Violated,
+            None => Exit::Inconclusive,
         };
-        report.json["verdict"] = verdict.into();
+        report.json["verdict"] = verdict_word(exit).into();
         report.json["stopped"] = stop.into();
         print!("{}", if is_json { format!("{:#}\n", report.json) } else { report.text });
         exit

@@ -27,6 +27,7 @@ use crate::{
     args::integer_in,
     exit::{self, Exit},
     failure::Failure,
+    memory::Watch,
 };
 
 const EXAMPLES: &str = "\
@@ -91,6 +92,8 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
     let usage = |why: String| Failure::usage(anyhow::anyhow!(why));
     let mut playground = Playground::new(algorithms::all(), Tree::find(None, FOLDER).map(|tree| tree.root));
     let file = Path::new(&args.what);
+    let watch = Watch::by_default();
+    watch.admit(file)?;
     let link = if file.exists() { None } else { Link::parse(&args.what) };
     let fragment = if let Some(link) = link {
         refuse_options(args, "link")?;
@@ -102,6 +105,8 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
         playground.session = Some(session(args)?);
         String::new()
     };
+    drop(watch);
+
     let server = listen(args.port)?;
     let url = server.url() + &fragment;
     println!("the stage: {url}\n\nOpen this interactive debugger in a browser. Ctrl-C ends it.");

@@ -1,7 +1,8 @@
 //! `synod replay`: plays a counterexample again, up to any of its steps.
 //!
 //! The replay is printed as a diagram with one row for each step. If the file has a `recording` (hashes of
-//! its steps), a warning names the first step at which this program's code differs.
+//! its steps), it shows the first step at which this program's code differs. A replay passes only if it is
+//! the run of its file, and that run violates nothing.
 use std::{io::ErrorKind, path::PathBuf};
 
 use clap::Args;
@@ -9,18 +10,23 @@ use serde_json::json;
 use synod_cli_shell::terminal::Escaping;
 use synod_lab_core::{
     Counterexample,
-    counterexample::{MAX_ROWS, replay::Until},
+    counterexample::{
+        MAX_ROWS,
+        recording::Difference,
+        replay::{Replayed, Until},
+    },
     state,
     styles::BAD,
 };
-use synod_protocol::NodeId;
+use synod_protocol::{NodeId, verdicts::Verdict};
 
-use super::{algorithm_in, open, origin};
+use super::{algorithm_in, open, origin, verdict_word};
 use crate::{
     args::{integer_in, node},
     exit::{self, Exit},
     failure::Failure,
     film::{self, TimelineArgs},
+    memory::Watch,
 };
 
 const EXAMPLES: &str = "\
@@ -69,21 +75,37 @@ pub(crate) struct ReplayArgs {
 /// The file is not a counterexample, or there is no such step or node.
 pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     let ReplayArgs { file, until, state, walk, film, svg, edited, json } = args;
+    let watch = Watch::by_default();
+    watch.admit(&file)?;
     let entry = algorithm_in(&file)?;
     let subject = &entry.subject;
     let recording = if edited { None } else { origin::in_file(subject, &file)? };
     let found = Counterexample::read(subject, &mut open(&file)?, edited).map_err(Failure::of_file(&file))?;
+    let usage = |what: String| Failure::usage(anyhow::anyhow!(what));
+    if let Some(node) = state.filter(|node| !(1..=found.places()).contains(&node.0)) {
+        return Err(usage(format!("--state {}: the nodes are 1 to {}", node.0, found.places())));
+    }
+
     let differs = recording.and_then(|recording| recording.difference(subject, &found));
-    if let Some(differs) = &differs {
+    let replayed = (subject.replay)(&found, Until { row: until, state }).map_err(Failure::usage)?;
+    let verdict = verdict(&found, &replayed, differs);
+    let exit = Exit::from(&verdict);
+    let reason = if let Verdict::NotChecked(reason) = &verdict { Some(reason) } else { None };
+    // Other code has a violation too, which is the verdict wherever the two runs differ.
+    if let (Some(differs), Verdict::Violated(_)) = (&differs, &verdict) {
         eprintln!("warning: {differs}");
     }
 
     if walk {
+        if let Some(reason) = reason {
+            eprintln!("? {reason}");
+        }
         let mut input = std::io::stdin().lock();
         let mut out = Escaping(anstream::stdout().lock());
         return match synod_lab_core::walk(subject, &found, &mut input, &mut out) {
             // A closed pipe is not an error: the reader has seen enough.
             Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(Failure::environment(error)),
+            _ if reason.is_some() => Ok(exit),
             _ => Ok(Exit::Holds),
         };
     }
@@ -93,22 +115,18 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         film::write_picture(picture, &found.picture(subject))?;
     }
 
-    let usage = |what: String| Failure::usage(anyhow::anyhow!(what));
-    if let Some(node) = state.filter(|node| !(1..=found.places()).contains(&node.0)) {
-        return Err(usage(format!("--state {}: the nodes are 1 to {}", node.0, found.places())));
-    }
-    let replayed = (subject.replay)(&found, Until { row: until, state }).map_err(Failure::usage)?;
     let steps = replayed.rows.len();
     if let Some(until) = until.filter(|until| *until > steps) {
         return Err(usage(format!("--until {until}: the counterexample has {steps} steps")));
     }
-    let exit = if replayed.violation.is_some() { Exit::Violated } else { Exit::Holds };
 
     if json {
         let is_same =
             replayed.violation.as_ref().is_some_and(|violation| violation.is_same(&found.violation));
         let document = json!({
             "schema": "synod.replayed/1",
+            "verdict": verdict_word(exit),
+            "reason": reason,
             "violation": replayed.violation,
             "as_told": is_same,
             "stopped": replayed.stopped,
@@ -145,11 +163,11 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
             println!("? not checked: {names}: {reason}");
         }
     }
-    match &replayed.violation {
-        Some(violation) => println!("{BAD}✗ {}{BAD:#}: {}", violation.property, violation.message()),
-        None if replayed.stopped => println!("  stopped after step {steps}; nothing is violated yet"),
-        None if found.is_violated() => println!("  nothing is violated any more"),
-        None => println!("  nothing is violated"),
+    match &verdict {
+        Verdict::Violated(text) => println!("{text}"),
+        Verdict::NotChecked(reason) => println!("? {reason}"),
+        _ if replayed.stopped => println!("  stopped after step {steps}; nothing is violated yet"),
+        _ => println!("  nothing is violated"),
     }
 
     if let (Some(node), Some(state)) = (state, &replayed.state) {
@@ -159,4 +177,23 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         }
     }
     Ok(exit)
+}
+
+fn verdict(found: &Counterexample, replayed: &Replayed, differs: Option<Difference>) -> Verdict {
+    if let Some(violation) = &replayed.violation {
+        return Verdict::Violated(format!("{BAD}✗ {}{BAD:#}: {}", violation.property, violation.message()));
+    }
+
+    let why = if let Some(differs) = differs {
+        differs.to_string()
+    } else if let Some((number, _)) = &replayed.skipped {
+        format!("action {number} cannot happen")
+    } else if found.is_violated() && !replayed.stopped {
+        format!("the recorded run violated {}", found.violation.property)
+    } else {
+        return Verdict::Holds;
+    };
+    Verdict::NotChecked(format!(
+        "not reproduced: {why}. This replay violates nothing, but a bug may remain on another path; sweep again"
+    ))
 }

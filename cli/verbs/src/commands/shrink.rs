@@ -26,6 +26,7 @@ use crate::{
     failure::Failure,
     files::Folder,
     film::TimelineArgs,
+    memory::Watch,
 };
 
 const EXAMPLES: &str = "\
@@ -61,6 +62,7 @@ pub(crate) struct ShrinkArgs {
 /// The file is neither a counterexample nor a trace, or nothing can be written.
 pub(crate) fn shrink(args: ShrinkArgs) -> Result<Exit, Failure> {
     let ShrinkArgs { file, out, film, edited, json } = args;
+    let _watch = Watch::by_default();
     let entry = algorithm_in(&file)?;
     let out = out.unwrap_or_else(|| {
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -107,10 +109,18 @@ fn of_counterexample(entry: &Entry, file: &Path, edited: bool) -> Result<Option<
         super::origin::in_file(subject, file)?;
     }
     let found = Counterexample::read(subject, &mut open(file)?, edited).map_err(Failure::of_file(file))?;
-    Ok(match &found.course {
+    let shrunk = match &found.course {
         Schedule::Actions(_) => (subject.shrink_actions)(&found),
         Schedule::Timed(config) => investigate(subject, config, &found.node),
-    })
+    };
+    if shrunk.is_none() && found.is_violated() {
+        return Err(Failure::inconclusive(anyhow::anyhow!(
+            "{}: not reproduced: the recorded run violated {}, and this program's does not; sweep again",
+            file.display(),
+            found.violation.property
+        )));
+    }
+    Ok(shrunk)
 }
 
 /// Replays the actions of a trace to find the violation, which a trace does not record. If the untimed

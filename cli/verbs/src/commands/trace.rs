@@ -28,9 +28,11 @@ use synod_telemetry::trace_file::{Header, Reader, TraceFileError};
 use self::{json_lines::Chosen, pattern::Pattern, two_lines::Layout};
 use super::{grouped, open};
 use crate::{
+    args,
     exit::{self, Exit},
     failure::Failure,
     film,
+    memory::Watch,
 };
 
 const EXAMPLES: &str = "\
@@ -110,11 +112,18 @@ pub(crate) struct TraceArgs {
     /// Read this execution, counted from 1, of logs to which several were appended
     #[arg(long, value_name = "N")]
     pub execution: Option<usize>,
+
+    /// Stop when the process uses this much memory, such as 512MB [default: 8GiB, but on Linux at most a
+    /// third of what the machine, the container and ulimit allow]
+    #[arg(long, value_name = "B", value_parser = args::bytes)]
+    pub memory: Option<usize>,
 }
 
 /// # Errors
 /// The files are neither a trace nor logs, or there are no such steps.
 pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
+    let watch = Watch::with_option(args.memory);
+
     // A pipe can be read only once, so its first line is put back.
     let path = &args.files[0];
     let mut file = open_input(path)?;
@@ -127,6 +136,9 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
     let mut header = Vec::new();
     let _ = synod_cli_encoding::Reader::new(&first_line[..]).read_to_end(&mut header);
     if args.files.len() > 1 || !is_own_trace(&header) {
+        for path in &args.files {
+            watch.admit(path)?;
+        }
         return program::merge(args, file);
     }
     if args.regex.is_some() || args.execution.is_some() || args.layout.is_some() || !args.field.is_empty() {

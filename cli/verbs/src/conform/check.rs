@@ -13,6 +13,7 @@ use anyhow::anyhow;
 use clap::{Arg, Command, builder::TypedValueParser};
 use serde_json::Value as Json;
 use synod_cli_encoding::Reader;
+use synod_protocol::verdicts::Verdict;
 use synod_tla::{Followed, SpecDir, export_for_tlc, follow};
 
 use synod_lab_core::{Entry, Spec, conform::recorded::Recorded};
@@ -20,9 +21,10 @@ use synod_lab_core::{Entry, Spec, conform::recorded::Recorded};
 use super::ConformArgs;
 use crate::{
     args::algorithm_if,
-    commands::{algorithm_in, progress_bar, ticking},
+    commands::{algorithm_in, progress_bar, ticking, whole_run::WholeRun},
     exit::Exit,
     failure::Failure,
+    memory::Watch,
     spec::complain,
 };
 
@@ -53,6 +55,7 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
     if let Some(spec) = args.operands.iter().find(|path| path.extension().is_some_and(|it| it == "tla")) {
         return Err(Failure::usage(anyhow!("{} is a spec, not a log\n  {WITH_SPEC}", spec.display())));
     }
+    let _watch = Watch::with_option(args.memory);
     if let Some(spec) = &args.spec {
         return Ok(super::log::conform(args, spec));
     }
@@ -82,13 +85,32 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
         ))
     })?;
     let mut text = Reader::new(BufReader::new(file));
-    let Recorded { nodes, constants, actions, left_out_from } =
-        read(&mut text, args.steps).map_err(|error| {
-            // The reader repeats its error, which tells invalid bytes from any other failure.
-            let is_invalid = text.fill_buf().is_err_and(|why| why.kind() == ErrorKind::InvalidData);
-            let error = anyhow!("{name}: {error}");
-            if is_invalid { Failure::usage(error) } else { Failure::environment(error) }
-        })?;
+    let mut recorded = read(&mut text, args.steps).map_err(|error| {
+        // The reader repeats its error, which tells invalid bytes from any other failure.
+        let is_invalid = text.fill_buf().is_err_and(|why| why.kind() == ErrorKind::InvalidData);
+        let error = anyhow!("{name}: {error}");
+        if is_invalid { Failure::usage(error) } else { Failure::environment(error) }
+    })?;
+
+    // If the gaps cannot be filled, the steps before the first one may still be rejected.
+    let mut unchecked = None;
+    if let Some(gap) = recorded.left_out_from
+        && args.steps.is_none_or(|steps| steps > gap)
+    {
+        match WholeRun::of(trace) {
+            Ok(run) => {
+                eprintln!("note: {name} leaves steps out, so its run is simulated again");
+                let whole = run.read(|whole| read(whole, args.steps)).map_err(Failure::environment)?;
+                recorded = whole.map_err(|error| Failure::environment(anyhow!("{name}: {error}")))?;
+            }
+            Err(why) => {
+                unchecked = Some(format!(
+                    "not checked: the run follows {spec}.tla before step {gap}, where the trace leaves steps out, and {why}"
+                ));
+            }
+        }
+    }
+    let Recorded { nodes, constants, actions, .. } = recorded;
     let (numbers, events): (Vec<u64>, Vec<Json>) = actions.into_iter().unzip();
 
     let template = "{spinner} {elapsed_precise} {pos} of {len} actions validated";
@@ -105,40 +127,33 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
     });
     bar.finish_and_clear();
 
-    Ok(match validation {
-        Ok(Followed::Accepted { .. }) if events.is_empty() => {
-            println!("nothing to validate: the trace has no action of {spec}.tla");
-            Exit::Inconclusive
+    let verdict = match validation {
+        Ok(Followed::Accepted { .. }) if events.is_empty() && unchecked.is_none() => {
+            Verdict::NotChecked(format!("nothing to validate: the trace has no action of {spec}.tla"))
         }
-        Ok(Followed::Accepted { .. }) => {
-            let count = events.len();
-            println!("accepted: {count} actions of {nodes} nodes are a behaviour of {spec}.tla");
-            if let Some(step) = left_out_from {
-                println!(
-                    "this covers only the steps before {step}: `synod run` with --whole records all of a long run"
-                );
-            }
-            Exit::Holds
-        }
+        Ok(Followed::Accepted { .. }) => Verdict::holds_unless_unchecked(unchecked),
         Ok(Followed::Rejected(rejected)) => {
             let matched = rejected.matched;
-            let event = &events[rejected.matched];
-            if let Some(fault) = event["beyond"].as_str() {
-                println!("beyond what {} promises: {fault}", algorithm.name());
-                println!(
-                    "  the run follows {spec}.tla until step {}, where {}",
-                    numbers[matched], rejected.why
-                );
-                return Ok(Exit::Inconclusive);
+            let step = numbers[matched];
+            let why = &rejected.why;
+            if let Some(fault) = events[matched]["beyond"].as_str() {
+                Verdict::NotChecked(format!(
+                    "beyond what {} promises: {fault}\n  the run follows {spec}.tla until step {step}, where {why}",
+                    algorithm.name()
+                ))
+            } else {
+                let details: String = rejected.details.iter().flat_map(|line| ["\n", line]).collect();
+                Verdict::Violated(format!("REJECTED at step {step}, after {matched} actions: {why}{details}"))
             }
-            println!("REJECTED at step {}, after {matched} actions: {}", numbers[matched], rejected.why);
-            for line in &rejected.details {
-                println!("{line}");
-            }
-            Exit::Violated
         }
-        Err(error) => complain(&error),
-    })
+        Err(error) => return Ok(complain(&error)),
+    };
+
+    match &verdict {
+        Verdict::Violated(text) | Verdict::NotChecked(text) => println!("{text}"),
+        _ => println!("accepted: {} actions of {nodes} nodes are a behaviour of {spec}.tla", events.len()),
+    }
+    Ok(Exit::from(&verdict))
 }
 
 /// Returns whether a file begins with anything but JSON with the `schema` of Synod's headers.

@@ -134,13 +134,13 @@ fn mistakes_have_their_place() {
 }
 
 #[test]
-fn a_restriction_that_misses_a_constant_and_a_channel_named_tau_get_a_warning() {
+fn a_restriction_that_misses_a_constant_and_a_channel_named_tau_are_likely_mistakes() {
     let mut program = synod_concurrency_pi::Program::parse("agent P = 'a.P  agent Q(a) = 'a.Q<a>").unwrap();
-    let mut warnings = |text: &str| {
+    let mut mistake = |text: &str| {
         let process = program.process(text).unwrap();
-        program.warnings(&[process]).concat()
+        program.likely_mistake(&[process]).unwrap_or_default()
     };
-    assert_snapshot!(warnings("(^a)P"), @"(^a) does not bind the constant `a` in the agents that it calls; pass the name to them as a parameter");
-    assert_snapshot!(warnings("tau.P"), @"`tau` is an ordinary channel here; a silent move is written `t`");
-    assert_eq!(warnings("P | (^a)Q<a>"), "");
+    assert_snapshot!(mistake("(^a)P"), @"(^a) does not bind the constant `a` in the agents that it calls; pass the name to them as a parameter, or rename one of the two");
+    assert_snapshot!(mistake("tau.P"), @"`tau` would be an ordinary channel; write `t` for a silent move, or rename it");
+    assert_eq!(mistake("P | (^a)Q<a>"), "");
 }

@@ -1,6 +1,7 @@
 //! `synod net`: analyses and draws a Petri net, or replays a run of two-phase commit on one.
 use std::{
     fs,
+    io::BufRead,
     path::{Path, PathBuf},
 };
 
@@ -13,9 +14,10 @@ use synod_concurrency_nets::{
 
 use super::{Limits, Report, SearchLimiter, counted, mistake_in, read_model};
 use crate::{
-    commands::open,
+    commands::{open, whole_run::WholeRun},
     exit::{self, Exit},
     failure::Failure,
+    memory::Watch,
 };
 
 mod behaviour;
@@ -40,7 +42,7 @@ Examples:
   # Also draw the net
   synod net mutex.pnml --svg mutex.svg
 
-  # Replay a trace of `synod run 2pc --whole` on a net of the protocol
+  # Replay a trace of `synod run 2pc` on a net of the protocol
   synod net --replay trace.jsonl
 
 A condition compares sums of places with numbers (<, <=, =, >=, >), and commas join comparisons that must \
@@ -108,9 +110,17 @@ enum Property {
 const SOME_INVARIANTS: usize = 5;
 const SOME_STEPS: usize = 2_000;
 
+/// The XML parser reserves this much for each tag and attribute before it reads them.
+const BYTES_PER_XML_PART: u64 = 72;
+
 pub(crate) fn net(args: &NetArgs) -> Result<Exit, Failure> {
     let Some(file) = &args.file else { return replay(args, args.replay.as_deref().unwrap_or(Path::new(""))) };
-    let extended = ExtendedNet::from_pnml(&read_model(file)?).map_err(|error| mistake_in(file, &error))?;
+    let watch = Watch::by_default();
+    let text = read_model(file)?;
+    watch.admit_bytes(file, text.matches(['<', '=']).count() as u64 * BYTES_PER_XML_PART)?;
+    let extended = ExtendedNet::from_pnml(&text).map_err(|error| mistake_in(file, &error))?;
+    drop((text, watch));
+
     let net = extended.underlying();
     let extensions = extended.extensions();
 
@@ -219,19 +229,36 @@ fn invariant(net: &Net, invariant: &Invariant, is_of_places: bool) -> (String, V
 }
 
 fn replay(args: &NetArgs, path: &Path) -> Result<Exit, Failure> {
+    let _watch = Watch::by_default();
     let mut trace = open(path)?;
     let mut limiter = SearchLimiter::new(&args.limits);
-    let replay =
-        synod_concurrency_nets::replay(&mut trace, &mut |states, bytes| limiter.goes_on(states, bytes));
-    let replay = replay.map_err(|error| mistake_in(path, &error))?;
+    let fire = |trace: &mut dyn BufRead, limiter: &mut SearchLimiter<'_>| {
+        synod_concurrency_nets::replay(trace, &mut |states, bytes| limiter.goes_on(states, bytes))
+            .map_err(|error| mistake_in(path, &error))
+    };
+    let mut replay = fire(&mut trace, &mut limiter)?;
+
+    let mut unchecked = None;
+    if let Some(line) = replay.unread_from
+        && limiter.stop.is_none()
+        && replay.misfit.is_none()
+    {
+        match WholeRun::of(path) {
+            Ok(run) => {
+                eprintln!(
+                    "note: line {line} leaves steps out, so the run is simulated again, with the lines of --whole"
+                );
+                replay = run.read(|whole| fire(whole, &mut limiter)).map_err(Failure::environment)??;
+            }
+            Err(why) => unchecked = Some(format!("line {line} leaves steps out, and {why}")),
+        }
+    }
 
     let transactions = counted(replay.transactions, "transaction");
     let firings = counted(replay.firings, "firing");
     let mut report = Report::new(&format!("two-phase commit: {transactions}, {firings}"));
     report.json = json!({ "transactions": replay.transactions, "firings": replay.firings, "undone": replay.undone, "misfit": null });
-    report.stop = replay
-        .unread_from
-        .map(|line| format!("line {line} leaves steps out; record the run again with --whole"));
+    report.stop = unchecked;
     if replay.undone > 0 {
         report.row("undone", &format!("{} whose records a crash lost", counted(replay.undone, "event")));
     }

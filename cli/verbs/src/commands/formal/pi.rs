@@ -13,6 +13,7 @@ use crate::{
     args::integer_in,
     exit::{self, Exit},
     failure::Failure,
+    memory::Watch,
 };
 
 const EXAMPLES: &str = "\
@@ -79,6 +80,7 @@ pub(crate) struct PiArgs {
 }
 
 pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
+    let watch = Watch::by_default();
     let text = read_model(&args.file)?;
     refuse_unknown_agents(args, &text)?;
     let mut program = Program::parse(&text).map_err(|error| mistake_in(&args.file, &error))?;
@@ -102,9 +104,11 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
         .map(|other| read(other).map(|read| (other, read)))
         .transpose()?;
     let processes: Vec<Process> = [process].into_iter().chain(other.map(|(_, other)| other)).collect();
-    for warning in program.warnings(&processes) {
-        eprintln!("warning: {warning}");
+    // The verdict would be about another process than the one that was most likely meant.
+    if let Some(mistake) = program.likely_mistake(&processes) {
+        return Err(Failure::usage(anyhow!("{}: {mistake}", args.file.display())));
     }
+    drop(watch);
 
     let mut limiter = SearchLimiter::new(&args.limits);
     let mut report =

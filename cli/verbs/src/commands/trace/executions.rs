@@ -8,7 +8,7 @@ use std::{
 use anyhow::anyhow;
 
 use super::logs::{Event, Logs, Process, Remark, RemarkedLine};
-use crate::{exit::Exit, failure::Failure};
+use crate::failure::Failure;
 
 /// Keeps the events of one execution, which is counted from 1.
 ///
@@ -187,8 +187,7 @@ fn check_lives(logs: &Logs, lives: &[Vec<Vec<usize>>]) -> Result<(), Failure> {
     let name = |lives: &[Vec<usize>]| &logs.names[logs.events[lives[0][0]].process];
     let unclear = |why: String| {
         let place = logs.place(logs.events[most[most.len() - 1][0]].line);
-        let error = anyhow!("{place}: {} begins to count again, {why}", name(most));
-        Err(Failure { exit: Exit::Inconclusive, error })
+        Err(Failure::inconclusive(anyhow!("{place}: {} begins to count again, {why}", name(most))))
     };
 
     if let Some(other) = lives.iter().find(|lives| lives.len() != most.len()) {

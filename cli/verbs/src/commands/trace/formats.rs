@@ -1,6 +1,6 @@
 //! Finds the format of each log. A file that can be read in two ways waits until the others have been read,
 //! because they were probably written alike.
-use anyhow::anyhow;
+use anyhow::{anyhow, bail};
 use serde::de::IgnoredAny;
 
 use super::{
@@ -22,10 +22,8 @@ pub(super) type TextLine<'a> = (usize, &'a str);
 
 pub(super) struct Reader<'a> {
     args: &'a TraceArgs,
-    /// The layouts of the files that leave no doubt.
-    sure_layouts: Vec<Layout>,
-    /// The layouts that the other files suggest.
-    likely_layouts: Vec<Layout>,
+    /// The layouts that the files show or suggest.
+    layouts: Vec<Layout>,
     /// The fields of the JSON files that leave no doubt.
     sure_fields: Vec<Fields>,
     /// The files that wait, each with its number and its text.
@@ -37,8 +35,7 @@ impl Reader<'_> {
     pub(super) fn new(args: &TraceArgs) -> Reader<'_> {
         Reader {
             args,
-            sure_layouts: Vec::new(),
-            likely_layouts: Vec::new(),
+            layouts: Vec::new(),
             sure_fields: Vec::new(),
             waiting_pairs: Vec::new(),
             waiting_json: Vec::new(),
@@ -83,14 +80,14 @@ impl Reader<'_> {
         }
 
         let sure = if header.is_some() { Some(Layout::ClockFirst) } else { Layout::sure(&lines) };
-        self.sure_layouts.extend(sure);
+        self.layouts.extend(sure);
         match self.args.layout.or(sure) {
             Some(layout) => two_lines::read(&lines, layout, logs),
             None if !two_lines::has_clocks_and_texts(&lines) => {
                 two_lines::read(&lines, Layout::ClockFirst, logs)
             }
             None => {
-                self.likely_layouts.extend(Layout::likely(&lines, text.lines().count()));
+                self.layouts.extend(Layout::likely(&lines, text.lines().count()));
                 self.waiting_pairs.push((logs.file, text));
             }
         }
@@ -100,18 +97,21 @@ impl Reader<'_> {
     /// Reads the files that have waited.
     ///
     /// # Errors
-    /// The other files do not show which field of a JSON file is meant.
+    /// The files do not agree on a layout, or do not show which field of a JSON file is meant.
     pub(super) fn finish(self, logs: &mut Logs) -> anyhow::Result<()> {
-        let votes = if self.sure_layouts.is_empty() { &self.likely_layouts } else { &self.sure_layouts };
-        let text_first = votes.iter().filter(|layout| **layout == Layout::TextFirst).count();
-        let (layout, note) = if 2 * text_first > votes.len() {
-            (Layout::TextFirst, "guessed that each text is above its clock; if not, use --layout clock-first")
-        } else {
-            (Layout::ClockFirst, "guessed that each text is below its clock; if not, use --layout text-first")
-        };
         for (file, text) in self.waiting_pairs {
+            let (layout, side) =
+                match [Layout::ClockFirst, Layout::TextFirst].map(|it| self.layouts.contains(&it)) {
+                    [true, false] => (Layout::ClockFirst, "below"),
+                    [false, true] => (Layout::TextFirst, "above"),
+                    _ => bail!(
+                        "{}: no verdict: each text may be below its clock or above it; choose with --layout \
+                     clock-first or --layout text-first",
+                        logs.files[file]
+                    ),
+                };
             logs.file = file;
-            logs.note_file(note.to_owned());
+            logs.note_file(format!("read with each text {side} its clock"));
             two_lines::read(&Vec::from_iter(text_lines(&text)), layout, logs);
         }
 

@@ -17,10 +17,15 @@ use super::{
     logs::{Event, Logs},
     merge::Merged,
     no_such_step, open_input, order_document, print,
-    report::{may_be_misread, report},
+    report::{may_be_misread, report, verdict},
     write_order,
 };
-use crate::{commands::grouped, exit::Exit, failure::Failure, film, lin};
+use crate::{
+    commands::{grouped, verdict_word},
+    exit::Exit,
+    failure::Failure,
+    film, lin,
+};
 
 /// Without `--steps`, a picture has this many steps.
 const DRAWN_STEPS: usize = 60;
@@ -33,7 +38,7 @@ pub(super) fn merge(args: &TraceArgs, first: impl Read) -> Result<Exit, Failure>
     for path in &args.files[1..] {
         read(&mut reader, path, open_input(path)?, &mut logs)?;
     }
-    reader.finish(&mut logs).map_err(|error| Failure { exit: Exit::Inconclusive, error })?;
+    reader.finish(&mut logs).map_err(Failure::inconclusive)?;
     logs.finish();
     if logs.events.is_empty() {
         return Err(no_events(&logs));
@@ -46,6 +51,8 @@ pub(super) fn merge(args: &TraceArgs, first: impl Read) -> Result<Exit, Failure>
     executions::choose(&mut logs, args.execution)?;
 
     let merged = Merged::new(logs);
+    let verdict = verdict(&merged);
+    let exit = Exit::from(&verdict);
     if let Some(picture) = &args.svg {
         draw(&merged, args.steps.as_deref(), picture)?;
     } else if args.before.is_none() && args.to.is_none() {
@@ -54,11 +61,12 @@ pub(super) fn merge(args: &TraceArgs, first: impl Read) -> Result<Exit, Failure>
         let clocks = if may_be_misread(&merged.logs) { "clocks that may be misread" } else { "wrong clocks" };
         eprintln!("{clocks} give no order; the list and --svg show the events");
     } else if let Some(steps) = &args.before {
-        compare(&merged, steps[0], steps[1], args.json)?;
+        compare(&merged, steps[0], steps[1], args.json, exit)?;
     } else {
         print(|out| write_shiviz(&merged, out))?;
     }
-    Ok(report(&merged))
+    report(&merged, &verdict);
+    Ok(exit)
 }
 
 fn read(reader: &mut Reader<'_>, path: &Path, mut file: impl Read, logs: &mut Logs) -> Result<(), Failure> {
@@ -107,7 +115,7 @@ fn write_step(merged: &Merged, step: usize, width: usize, out: &mut dyn Write) -
     writeln!(out, "{step:>7} {name:<width$} {text}  {DIM}{place}{DIM:#}")
 }
 
-fn compare(merged: &Merged, a: usize, b: usize, as_json: bool) -> Result<(), Failure> {
+fn compare(merged: &Merged, a: usize, b: usize, as_json: bool, exit: Exit) -> Result<(), Failure> {
     let steps = merged.logs.events.len();
     if a.max(b) >= steps {
         return Err(no_such_step(a.max(b), steps));
@@ -122,6 +130,7 @@ fn compare(merged: &Merged, a: usize, b: usize, as_json: bool) -> Result<(), Fai
             Some(json!({ "number": step, "process": name, "what": text, "file": file, "line": line.number }))
         });
         document["path_is_complete"] = is_complete.into();
+        document["verdict"] = verdict_word(exit).into();
         return print(|out| writeln!(out, "{document:#}"));
     }
     let width = name_width(merged);

@@ -1,13 +1,12 @@
-//! The verdict on a program's logs, after notes on all that was guessed, is missing or was not understood.
-use std::collections::BTreeMap;
-
+//! The verdict on a program's logs, after notes on all that is missing or was not understood.
 use synod_lab_core::styles::count;
+use synod_protocol::verdicts::Verdict;
 
 use super::{
     logs::{Logs, Remark},
     merge::Merged,
 };
-use crate::{commands::grouped, exit::Exit};
+use crate::commands::grouped;
 
 /// The report names this many lines or processes of each kind.
 const MAX_NAMED: usize = 20;
@@ -15,8 +14,25 @@ const MAX_NAMED: usize = 20;
 /// A note names this many files.
 const MAX_FILES: usize = 4;
 
+pub(super) fn verdict(merged: &Merged) -> Verdict {
+    let Merged { logs, wrong, .. } = merged;
+    if !wrong.is_empty() && !may_be_misread(logs) {
+        let clocks = count(wrong.len() as u64, "clock");
+        return Verdict::Violated(format!("{clocks} cannot be right, unless the logs mix several runs"));
+    }
+
+    let unread = logs.unread().count();
+    if unread > 0 {
+        let lines = count(unread as u64, "line");
+        return Verdict::NotChecked(format!(
+            "with {lines} not understood; correct or remove them, or use --field or --regex"
+        ));
+    }
+    Verdict::holds_unless_unchecked(unexplained_fall(merged))
+}
+
 /// Writes the notes and the verdict to stderr.
-pub(super) fn report(merged: &Merged) -> Exit {
+pub(super) fn report(merged: &Merged, verdict: &Verdict) {
     let Merged { logs, wrong, .. } = merged;
     print_notes(merged);
 
@@ -30,24 +46,15 @@ pub(super) fn report(merged: &Merged) -> Exit {
         count(logs.events.len() as u64, "event"),
         if processes == 1 { "process" } else { "processes" }
     );
-    if !wrong.is_empty() && !may_be_misread(logs) {
-        print_first(
-            wrong.iter().map(|(step, wrong)| merged.explain(*step, *wrong)),
-            "clocks cannot be right",
-        );
-        let clocks = count(wrong.len() as u64, "clock");
-        eprintln!("✗ {events}: {clocks} cannot be right, unless the logs mix several runs");
-        return Exit::Violated;
+    match verdict {
+        Verdict::Violated(why) => {
+            let explanations = wrong.iter().map(|(step, wrong)| merged.explain(*step, *wrong));
+            print_first(explanations, "clocks cannot be right");
+            eprintln!("✗ {events}: {why}");
+        }
+        Verdict::NotChecked(why) => eprintln!("? {events}: no verdict, {why}"),
+        _ => eprintln!("✓ {events}: no clock contradicts another"),
     }
-    if !unread.is_empty() {
-        let lines = count(unread.len() as u64, "line");
-        eprintln!(
-            "? {events}: no verdict, with {lines} not understood; correct or remove them, or use --field or --regex"
-        );
-        return Exit::Inconclusive;
-    }
-    eprintln!("✓ {events}: no clock contradicts another");
-    Exit::Holds
 }
 
 /// Returns whether half of a file's events were not understood. The others are then no evidence either.
@@ -88,35 +95,38 @@ fn print_notes(merged: &Merged) {
         }
     }
 
-    print_first(falling_counters(logs).into_iter(), "counters fall");
     print_first(missing_events(merged).into_iter(), "processes lack events");
     if merged.repeated > 0 {
         eprintln!("note: events that are in two files count once: {}", merged.repeated);
     }
 }
 
-/// Names, for each file and process, the first event that stands below one with a higher counter.
-fn falling_counters(logs: &Logs) -> Vec<String> {
-    let mut events = Vec::from_iter(logs.events.iter().filter(|event| event.counter > 0));
+/// Names an event that stands below one with a higher counter. If the logs have all counters between the two,
+/// the lines are only out of order.
+fn unexplained_fall(merged: &Merged) -> Option<String> {
+    let logs = &merged.logs;
+    let mut events = Vec::from_iter(&logs.events);
     events.sort_unstable_by_key(|event| (event.process, event.line));
 
-    let mut notes = BTreeMap::new();
-    for in_file in events.chunk_by(|one, next| (one.process, one.line.file) == (next.process, next.line.file))
-    {
-        let mut falls = in_file.windows(2).filter(|pair| pair[1].counter < pair[0].counter);
-        let Some([above, below]) = falls.next() else { continue };
-        let note = format!(
-            "note: {}: the counter of {} falls from {} to {} ({} in this file); the lines are out of order, or a \
-             counter is wrong",
-            logs.place(below.line),
-            logs.names[below.process],
-            above.counter,
-            below.counter,
-            count(1 + falls.count() as u64, "fall")
-        );
-        notes.insert((below.line, below.process), note);
+    for pair in events.windows(2) {
+        let (above, below) = (pair[0], pair[1]);
+        let process = below.process;
+        if (above.process, above.line.file) != (process, below.line.file) || above.counter <= below.counter {
+            continue;
+        }
+        let logged = merged.logged((process, above.counter)) - merged.logged((process, below.counter));
+        if (logged as u64) < above.counter - below.counter {
+            return Some(format!(
+                "because the counter of {} falls from {} to {} at {}, and the logs lack events between the two; \
+                 correct the counter, or sort the events if they are only out of order",
+                logs.names[process],
+                above.counter,
+                below.counter,
+                logs.place(below.line)
+            ));
+        }
     }
-    notes.into_values().collect()
+    None
 }
 
 /// Names the processes of which the clocks count more events than the logs have.

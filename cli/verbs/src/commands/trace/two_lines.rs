@@ -35,7 +35,8 @@ impl Layout {
         }
     }
 
-    /// Returns the layout that the two ends of a file suggest. Banners and cuts can make that wrong.
+    /// Returns the layout in which both ends of a file are whole events. The other layout would need a stray
+    /// line at one end, and a lost text at the other.
     pub(super) fn likely(lines: &[TextLine<'_>], line_count: usize) -> Option<Layout> {
         let lines = Vec::from_iter(lines.iter().filter(|(_, line)| delimiter_label(line).is_none()));
         let ((_, first), (last_number, last)) = (lines.first()?, lines.last()?);
@@ -74,6 +75,24 @@ pub(super) fn read(lines: &[TextLine<'_>], layout: Layout, logs: &mut Logs) {
         is_text[*text] = true;
     }
 
+    // Where texts are rare, a line below a clock may be either. It is an event if it continues a count.
+    let counters = LazyCell::new(|| {
+        let events = lines.iter().filter_map(|(_, line)| clock_line(line));
+        HashSet::<(&str, u64)>::from_iter(events.map(|(process, clock)| (process, clock.get(process))))
+    });
+    let may_be_text = |index: usize, process: &str, counter: u64| {
+        let is_beside = |other: usize| {
+            layout.text_index(other) == Some(index)
+                && lines.get(other).is_some_and(|(number, line)| {
+                    number.abs_diff(lines[index].0) == 1 && !is_text[other] && is_clock_line(line)
+                })
+        };
+        texts[index].is_none()
+            && (index.saturating_sub(1)..=index + 1).any(is_beside)
+            && counter > 1
+            && !counters.contains(&(process, counter - 1))
+    };
+
     for (index, &(number, line)) in lines.iter().enumerate() {
         if is_text[index] {
             if is_clock_line(line) {
@@ -82,7 +101,11 @@ pub(super) fn read(lines: &[TextLine<'_>], layout: Layout, logs: &mut Logs) {
         } else if index == 0 && lacks_beginning(line) || index == lines.len() - 1 && open_braces(line) > 0 {
             logs.remark(number, Remark::Torn);
         } else if let Some((process, clock)) = clock_line(line) {
-            logs.add(number, process, &clock, texts[index].map_or("", |text| lines[text].1));
+            if may_be_text(index, process, clock.get(process)) {
+                logs.remark(number, Remark::Unread("it may be an event, or the text of another".to_owned()));
+            } else {
+                logs.add(number, process, &clock, texts[index].map_or("", |text| lines[text].1));
+            }
         } else if is_govector_delimiter(line) {
             logs.mark_start();
         } else if delimiter_label(line).is_some() {
@@ -100,7 +123,10 @@ pub(super) fn read(lines: &[TextLine<'_>], layout: Layout, logs: &mut Logs) {
 fn find_texts(lines: &[TextLine<'_>], layout: Layout) -> Vec<Option<usize>> {
     // A blank line beside a clock is an empty text, unless all lines have one between them.
     let spacing = lines.windows(2).map(|pair| pair[1].0 - pair[0].0).min().unwrap_or(1);
-    let has_texts = lines.iter().any(|(_, line)| is_plain(line));
+    let plain_lines = lines.iter().filter(|(_, line)| is_plain(line)).count();
+    let has_texts = plain_lines > 0;
+    // A log of bare clocks may have a few lines of other output.
+    let are_texts_usual = 4 * plain_lines >= lines.len();
     let processes = LazyCell::new(|| {
         let events = lines.iter().filter_map(|(_, line)| clock_line(line));
         HashSet::<&str>::from_iter(events.filter(|(name, clock)| clock.has(name)).map(|(name, _)| name))
@@ -133,7 +159,8 @@ fn find_texts(lines: &[TextLine<'_>], layout: Layout) -> Vec<Option<usize>> {
             Some((other, quoted)) => {
                 let lacks_own_text = has_texts && !beside(text_index).is_some_and(|it| is_plain(lines[it].1));
                 let is_received = (1..=clock.get(other)).contains(&quoted.get(other));
-                if other == process { lacks_own_text && text == line } else { lacks_own_text || is_received }
+                let is_quote = lacks_own_text && (are_texts_usual || text == line);
+                is_quote || other != process && is_received
             }
         };
         if is_text {
