@@ -153,6 +153,8 @@ fn short_report(shrunk: &CheckedRun) -> String {
 pub(crate) fn with_faults(test: &mut Test, nemeses: &[Nemesis], calm: u64) -> Plan {
     test.nemeses = nemeses.into();
     let mut plan = Plan::draw(test);
+    // A fault that happens to strike no message must not cost points.
+    test.nemeses.clear();
     let healed = plan.end - calm * SECOND;
     plan.items.retain_mut(|item| match &mut item.action {
         Action::Fault(_, until) => {
