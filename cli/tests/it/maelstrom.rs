@@ -93,8 +93,47 @@ fn the_exit_codes_are_maelstroms() {
         // Maelstrom's error 11 means "temporarily unavailable".
         let refuses = format!(r#"{ANSWER_INIT} while receive; do reply '"error","code":11'; done"#);
         insta::allow_duplicates! {
-            assert_snapshot!(test_node_script("codes", mode, &refuses).lines_labelled(EXIT_UNKNOWN, "?"), @"? unknown: no `generate` request succeeded");
+            assert_snapshot!(test_node_script("codes", mode, &refuses).lines_labelled(EXIT_UNKNOWN, "?"), @"? unknown: no `generate` request succeeded; see the nodes' logs, or raise --time-limit");
         }
+    }
+}
+
+/// The node's counter is in a file, and the node exits if it finds the file of an earlier test.
+#[test]
+fn files_outlast_a_kill_but_not_a_test() {
+    let script = format!(
+        r#"case $line in *'"msg_id":1,'*) [ -z "$(ls)" ] || exit;; esac; {ANSWER_INIT}
+        while receive; do echo >>ids; reply "\"generate_ok\",\"id\":$(wc -l <ids)"; done"#
+    );
+    for mode in available_modes().into_iter().filter(|mode| *mode == "--mode virtual") {
+        let options =
+            format!("{mode} --test-count 2 --time-limit 9 --rate 2 --nemesis kill --nemesis-interval 1");
+        test_node_script("files", &format!("{options} --concurrency 9"), &script)
+            .assert_output(EXIT_VALID, &["seed 2"]);
+    }
+}
+
+#[test]
+fn relative_paths_reach_the_node_in_its_empty_folder() {
+    let folder = empty_folder("paths");
+    fs::create_dir(folder.join("lib")).unwrap();
+    fs::write(folder.join("node.sh"), r#"echo "$@" $(ls) >&2"#).unwrap();
+    let words = "--mode real --bin sh -- node.sh lib ./lib ./new --file=node.sh -cp lib:a.jar";
+    let result = run_command(folder, &format!("{TEST_ARGS} {words}"));
+    let text = result.text.replace(result.folder.canonicalize().unwrap().to_str().unwrap(), "[dir]");
+    assert_snapshot!(text.lines().last().unwrap().trim(), @"lib [dir]/lib ./new --file=[dir]/node.sh -cp [dir]/lib:[dir]/a.jar");
+}
+
+/// The node refuses every request in its first test only.
+#[test]
+fn a_series_ends_with_its_worst_verdict() {
+    let refuses = r#"while receive; do reply '"error","code":11'; done"#;
+    let script = format!(r#"{ANSWER_INIT} if mkdir "$0.ran"; then {refuses}; fi; {SERVE_IDS}"#);
+    for (json, words) in [("", "? unknown: these seeds have no verdict: 1"), ("--json", r#"_far":"unknown""#)]
+    {
+        let result = test_node_script("series", &format!("--test-count 2 {json}"), &script);
+        result.assert_output(EXIT_UNKNOWN, &["valid"]);
+        assert!(result.text.lines().last().unwrap().contains(words), "{}", result.text);
     }
 }
 
@@ -131,15 +170,13 @@ fn bad_options_name_the_remedy() {
 #[test]
 fn a_long_dash_is_read_as_two_short_ones() {
     let result = test_node_script("dash", "–-nemesis partition --json", &format!("{ANSWER_INIT}{SERVE_IDS}"));
-    result.assert_output(EXIT_VALID, &["`–-nemesis` has a long dash"]);
-    // The option has taken effect if the plan of faults has a partition that cuts n0 off.
-    assert!(fs::read_to_string(result.folder.join("out/plan.json")).unwrap().contains(r#"{"cut":[0]}"#));
+    result.assert_output(EXIT_UNKNOWN, &["`–-nemesis` has a long dash", "the network needs two nodes"]);
     let printed: Value = result.text.lines().next().unwrap().parse().unwrap();
     assert_eq!(
         printed,
         fs::read_to_string(result.folder.join("out/results.json")).unwrap().parse::<Value>().unwrap()
     );
-    assert_eq!((&printed["schema"], &printed["verdict"]), (&"synod.maelstrom/1".into(), &"valid".into()));
+    assert_eq!((&printed["schema"], &printed["verdict"]), (&"synod.maelstrom/1".into(), &"unknown".into()));
 }
 
 #[test]
@@ -189,7 +226,7 @@ fn a_program_that_cannot_start_gets_a_remedy() {
 #[track_caller]
 fn node_failure(name: &str, options: &str, script: &str) -> String {
     let folder = empty_folder(name);
-    let pipe = "exec 3>alive; sleep 600 >/dev/null 2>&1 &";
+    let pipe = r#"exec 3>"${0%/*}/alive"; sleep 600 >/dev/null 2>&1 &"#;
     let prepare = "mkfifo alive; echo ready >&2; cat alive";
     fs::write(folder.join("node.sh"), format!("{pipe}{PRELUDE}{script}\n")).unwrap();
     // The reader of the pipe ends when the last process that holds the pipe has ended.

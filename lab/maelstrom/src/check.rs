@@ -49,7 +49,7 @@ pub struct Checked {
     pub path: Vec<String>,
     /// The sentences about the recovery and the last reads, if the problem showed only there.
     pub ending: Vec<String>,
-    /// The errors that Maelstrom lets pass.
+    /// The flaws in the form of replies that leave their meaning clear.
     pub warnings: Vec<String>,
 }
 
@@ -86,8 +86,13 @@ impl Test {
         log: Option<&Path>,
         progress: &(dyn Fn(Counts) + Sync),
     ) -> CheckReport {
+        let folder = match self.working_folder() {
+            Ok(folder) => folder,
+            Err(error) => return CheckReport::not_run((Verdict::Broken, error.to_string())),
+        };
         let launch = Launch {
             command: self.command.clone(),
+            folder: folder.as_ref().map(|folder| folder.path().to_owned()),
             environment: Vec::new(),
             seed: 0,
             stderr: log.map(Path::to_owned),
@@ -200,9 +205,7 @@ impl Test {
             }
             // A complete search without a violation may still prove too little, for example if no request was
             // served.
-            (None, None) => clients
-                .inconclusive_reason()
-                .map(|why| (Verdict::Unknown, format!("{why}; raise --timers or --requests"))),
+            (None, None) => clients.inconclusive_reason().map(|why| (Verdict::Unknown, why)),
         };
         let violation =
             clients.violations.into_iter().find(|(message, _)| Some(message.as_str()) == property);

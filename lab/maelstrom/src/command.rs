@@ -135,6 +135,7 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
         }
     };
     let mut worst = Verdict::Valid;
+    let mut unknown_seeds = Vec::new();
     for nth in 0..args.test_count {
         test.seed = args.seed.wrapping_add(nth);
         let plan = match &args.replay {
@@ -142,10 +143,15 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
             None => Plan::draw(&test),
         };
         let folder = output_folder(args, &test);
+        test.scratch = Some(folder.clone());
         let report = test.investigate(&plan, Some(&folder), &progress);
         progress("");
         let report = report.map_err(|error| Error::Environment(error.to_string()))?;
-        let json = report.json(&test);
+        if report.first.verdict != Verdict::Valid {
+            worst = report.first.verdict;
+        }
+        let mut json = report.json(&test);
+        json["verdict_so_far"] = worst.name().into();
         files::create(&folder, files::RESULTS, &|out| writeln!(out, "{json:#}"))
             .map_err(|error| Error::Environment(error.to_string()))?;
         if args.log_stderr {
@@ -172,9 +178,16 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
         // ends the series.
         match report.first.verdict {
             Verdict::Valid => {}
-            Verdict::Unknown if report.first.run.broken.is_none() => worst = Verdict::Unknown,
-            verdict => return Ok(verdict),
+            Verdict::Unknown if report.first.run.broken.is_none() => {
+                unknown_seeds.push(test.seed.to_string());
+            }
+            _ => return Ok(worst),
         }
+    }
+
+    // The last test may be valid although the series is not.
+    if worst == Verdict::Unknown && args.test_count > 1 && !args.json {
+        let _ = writeln!(stdout(), "\n? unknown: these seeds have no verdict: {}", unknown_seeds.join(", "));
     }
     Ok(worst)
 }

@@ -16,6 +16,7 @@ use std::{
 
 use synod_lab_programs::Stopped;
 use synod_protocol::{Digest, NodeId, Place, StepKind};
+use tempfile::TempDir;
 
 use self::{clients::Client, routing::Packet};
 use crate::{
@@ -25,7 +26,7 @@ use crate::{
     trace::{ExternalNode, Trace},
 };
 
-/// The time between the end of the plan and the final reads.
+/// The least time between the end of the plan and the final reads.
 const RECOVERY: Duration = Duration::from_secs(10);
 
 /// All that happened in a run.
@@ -56,6 +57,7 @@ pub struct Run {
     pub(crate) schema_violation: Option<String>,
     /// The time at which the plan began.
     pub(crate) origin: Duration,
+    pub(crate) is_real_time: bool,
     /// Whether the program asked for the stepped mode.
     pub(crate) asked_for_stepped_mode: bool,
     pub(crate) trace: Trace,
@@ -74,6 +76,10 @@ pub struct Traffic {
     pub clients: u64,
     /// The messages that each node sent to each node.
     pub links: Vec<Vec<u64>>,
+    /// The messages that the fault `loss` struck.
+    pub lost: u64,
+    /// The messages that the fault `duplicate` struck.
+    pub duplicated: u64,
     /// The times that a node was woken by a timer, in virtual time.
     pub wakes: u64,
 }
@@ -147,6 +153,8 @@ pub(crate) struct Engine<'a> {
     plan: &'a Plan,
     logs: Option<PathBuf>,
     host: Box<dyn Host + 'a>,
+    /// The nodes' files outlast a kill, but not the run. This field follows `host`, so the programs end first.
+    working_folder: Option<TempDir>,
     /// Whether a hello ends the run, so that the caller can start again in the stepped mode.
     stops_at_hello: bool,
     now: Duration,
@@ -209,6 +217,7 @@ impl Test {
             plan,
             logs: logs.map(Path::to_owned),
             host: host(nodes, start),
+            working_folder: None,
             // Unless the user has chosen a mode, the program may choose the stepped one.
             stops_at_hello: self.mode.is_none(),
             now: Duration::ZERO,
@@ -231,7 +240,7 @@ impl Test {
             activity: routing::ActivityInSecond::default(),
             stored_message_bytes: 0,
             digest: Digest::new(0),
-            run: Run { trace, ..Run::default() },
+            run: Run { trace, is_real_time: start.is_none(), ..Run::default() },
         };
         engine.run.trace.names.clone_from(&self.nodes);
         engine.run.traffic.links = vec![vec![0; nodes]; nodes];
@@ -250,6 +259,8 @@ impl<'a> Engine<'a> {
     }
 
     fn play(&mut self, progress: &dyn Fn(u64)) -> Result<(), Broken> {
+        self.working_folder =
+            self.test.working_folder().map_err(|error| self.broken(0, Stopped::NotStarted(error)))?;
         (0..self.test.nodes.len()).try_for_each(|node| self.boot(node))?;
         while let Some(&(due, _)) = self.queue.keys().next() {
             let is_done = self.has_plan_ended && !self.will_retry && self.clients.iter().all(Client::is_free);
@@ -284,10 +295,10 @@ impl<'a> Engine<'a> {
             },
             Event::FaultEnds(fault) => self.end_fault(fault)?,
             Event::PlanEnds if self.test.workload.has_final_reads() => {
-                self.schedule(
-                    self.now + RECOVERY.max(self.test.workload.timeout(self.test)),
-                    Event::FinalReads,
-                );
+                // A value may have to pass through all nodes, with a round trip for each.
+                let to_spread = self.test.latency * 2 * self.test.nodes.len() as u32;
+                let recovery = RECOVERY.max(to_spread).max(self.test.workload.timeout(self.test));
+                self.schedule(self.now + recovery, Event::FinalReads);
             }
             Event::PlanEnds => self.has_plan_ended = true,
             Event::FinalReads => self.final_reads(),

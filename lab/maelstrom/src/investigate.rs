@@ -13,7 +13,7 @@ use std::{
 use synod_lab_programs::{Stopped, traced};
 
 use crate::{
-    Fault, Findings, Mode, Plan, Planned, Run, Start, Test, Verdict, files, plan::Action, shrink::shrink,
+    Findings, Mode, Plan, Planned, Run, Start, Test, Verdict, files, plan::Action, shrink::shrink,
     trace::Trace,
 };
 
@@ -175,7 +175,7 @@ impl Test {
         let run = self
             .engine(plan, virtual_time_driver, logs.as_deref(), Trace::new(keeps_steps))
             .run_to_end(&report_second);
-        self.check_and_write_files(plan, run, virtual_time_driver.is_none(), folder, progress)
+        self.check_and_write_files(plan, run, folder, progress)
     }
 
     /// Checks a run, and writes its files if there is a folder.
@@ -183,16 +183,11 @@ impl Test {
         &self,
         plan: &Plan,
         run: Run,
-        is_real_time: bool,
         folder: Option<&Path>,
         progress: &dyn Fn(&str),
     ) -> io::Result<CheckedRun> {
         progress("checking");
-        let (verdict, mut findings) = self.judge(&run);
-        let is_clock_jump = |action: &Action| matches!(action, Action::Fault(Fault::Clock(..), _));
-        if is_real_time && plan.items.iter().any(|item| is_clock_jump(&item.action)) {
-            findings.notes.push("no clock jumped, because clocks are real in this mode".into());
-        }
+        let (verdict, findings) = self.judge(&run);
         let logs = folder.map(|folder| folder.join(files::LOGS));
         let log =
             run.broken.as_ref().zip(logs).map(|(it, logs)| logs.join(format!("{}.log", self.nodes[it.node])));

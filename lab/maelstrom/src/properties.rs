@@ -18,9 +18,8 @@ const ILL_FORMED: [&str; 4] = [
     finding_kind::ODD_REPLY,
 ];
 
-/// These findings are warnings unless the test has `--strict`. They go beyond the workload's property, so
-/// each is a property of its own.
-const STRICT: [&str; 7] = [
+/// These findings go beyond the workload's property, so each is a property of its own.
+const OWN_PROPERTIES: [&str; 7] = [
     finding_kind::INVENTED_VALUE,
     finding_kind::DUPLICATE_VALUE,
     finding_kind::REFUSED_VALUE,
@@ -49,7 +48,7 @@ impl Test {
             (finding_kind::NO_REPLY, ..) => EVERY_REPLY,
             (finding_kind::UNAVAILABLE, ..) => AVAILABILITY,
             (_, Some(property), _) => property,
-            _ if STRICT.contains(&kind) => kind,
+            _ if OWN_PROPERTIES.contains(&kind) => kind,
             // A workload's only property takes all other findings, except that an isolation level is violated
             // only by "not LEVEL".
             (_, None, [only]) if !self.workload.name().starts_with("txn-") => only,

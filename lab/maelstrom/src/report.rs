@@ -51,14 +51,18 @@ impl CheckedRun {
             if let Some(input) = &broken.input {
                 text += &format!("  its last input: {}\n", truncate_for_report(input));
             }
+            if matches!(broken.why, Stopped::Exited(_)) && self.run.calls.is_empty() && test.scratch.is_some()
+            {
+                text += "  it started in an empty folder; name your files in its arguments, or by absolute paths\n";
+            }
             if !self.stderr.is_empty() {
                 text += &format!("  the end of its stderr:\n    {}\n", self.stderr.join("\n    "));
             }
         } else if self.verdict == Verdict::Unknown {
-            text += &format!("? unknown: {}\n", self.findings.unknown.join("; "));
             for (names, _) in self.verdicts(test).not_checked() {
-                text += &format!("  not checked: {names}\n");
+                text += &format!("not checked: {names}\n");
             }
+            text += &format!("? unknown: {}\n", self.findings.unknown.join("; "));
         } else if self.verdict == Verdict::Valid {
             text += "✓ valid\n";
         }
@@ -104,7 +108,7 @@ impl CheckedRun {
         let traffic = &self.run.traffic;
         let broken = self.run.broken.as_ref();
         json!({
-            "verdict": format!("{:?}", self.verdict).to_lowercase(),
+            "verdict": self.verdict.name(),
             "violations": findings(&self.findings.violations),
             "warnings": findings(&self.findings.doubts),
             "unknown": self.findings.unknown,

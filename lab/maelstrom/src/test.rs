@@ -1,5 +1,7 @@
 //! `Test`, the settings of one run of `synod maelstrom`.
-use std::{ffi::OsString, rc::Rc, time::Duration};
+use std::{ffi::OsString, io, path::PathBuf, rc::Rc, time::Duration};
+
+use tempfile::TempDir;
 
 use crate::{Latency, Mode, Nemesis, Timing, Topology, Workload};
 
@@ -9,6 +11,9 @@ use crate::{Latency, Mode, Nemesis, Timing, Topology, Workload};
 pub struct Test {
     /// The program and its arguments. The list is never empty.
     pub command: Vec<OsString>,
+    /// The folder in which each run gets an empty working folder for its nodes. Without one, they run in the
+    /// current folder.
+    pub scratch: Option<PathBuf>,
     /// The requests and their checker.
     pub workload: Rc<dyn Workload>,
     /// The names of the nodes. The list is never empty.
@@ -61,6 +66,7 @@ impl Test {
     pub fn new(command: Vec<OsString>, workload: Rc<dyn Workload>, nodes: usize) -> Test {
         Test {
             command,
+            scratch: None,
             workload,
             nodes: (0..nodes).map(|node| format!("n{node}")).collect(),
             clients: nodes,
@@ -82,5 +88,10 @@ impl Test {
             most_kept_bytes: 3 << 30,
             logs_network: (false, false),
         }
+    }
+
+    /// Makes the working folder of one run. Dropping it removes the nodes' files.
+    pub(crate) fn working_folder(&self) -> io::Result<Option<TempDir>> {
+        self.scratch.as_ref().map(|scratch| TempDir::with_prefix_in("node-files-", scratch)).transpose()
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Map, Value};
 use synod_lab_programs::Stopped;
 
-use crate::{Action, Call, Fault, Outcome, Run, Test, finding_kind};
+use crate::{Action, Call, Fault, Nemesis, Outcome, Run, Test, finding_kind};
 
 /// The result of a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,6 +18,13 @@ pub enum Verdict {
     Unknown,
     /// A node could not be started, ended, or broke the protocol.
     Broken,
+}
+
+impl Verdict {
+    /// Returns the verdict's name in JSON.
+    pub(crate) fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
 }
 
 /// One kind of error, with its first example.
@@ -38,10 +45,13 @@ pub struct Finding {
 pub struct Findings {
     /// The errors that make the run invalid.
     pub violations: Vec<Finding>,
-    /// The errors that Maelstrom lets pass. They are warnings, unless the test [is strict](Test::is_strict).
+    /// The flaws in the form of replies that leave their meaning clear. They are warnings, unless the test
+    /// [is strict](Test::is_strict).
     pub doubts: Vec<Finding>,
     /// The reasons why the run proves too little to be called valid.
     pub unknown: Vec<String>,
+    /// The one of these reasons that says that a checker gave up, so that the history may hide a violation.
+    pub(crate) undecided: Option<String>,
     /// Remarks that change no verdict.
     pub notes: Vec<String>,
     /// The workload's own numbers.
@@ -63,8 +73,13 @@ impl Findings {
         add(&mut self.violations, kind, calls, text);
     }
 
-    /// Adds a doubt: an error that Maelstrom lets pass, and that is a warning by default.
-    pub fn warn(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
+    pub(crate) fn give_up(&mut self, why: String) {
+        self.undecided = Some(why.clone());
+        self.unknown.push(why);
+    }
+
+    /// Adds a doubt: a flaw in the form of a reply.
+    fn warn(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
         add(&mut self.doubts, kind, calls, text);
     }
 
@@ -109,11 +124,11 @@ impl Test {
             check_timeouts(run, &mut findings);
         }
         if self.clients < self.nodes.len() {
-            let clients = self.clients;
-            let nodes = self.nodes.len();
-            findings.notes.push(format!(
-                "only {clients} of the {nodes} nodes had a client, and the others were not checked; raise --concurrency"
-            ));
+            let idle = &self.nodes[self.clients];
+            findings.unknown.push(format!("{idle} had no client; raise --concurrency to 1n"));
+        }
+        if let Some(why) = self.why_a_fault_missed(run) {
+            findings.unknown.push(why.into());
         }
         // Far more timers than messages suggest that the program polls.
         let server_messages = run.traffic.servers;
@@ -185,9 +200,43 @@ impl Test {
         // A node that refuses everything breaks no safety property.
         for (kind, OutcomeCounts { ok, .. }) in outcomes(calls) {
             if ok == 0 {
-                findings.unknown.push(format!("no `{kind}` request succeeded"));
+                findings.unknown.push(format!(
+                    "no `{kind}` request succeeded; see the nodes' logs, or raise --time-limit"
+                ));
             }
         }
+    }
+
+    /// Says why a fault of the plan never struck, if there is such a fault.
+    fn why_a_fault_missed(&self, run: &Run) -> Option<&'static str> {
+        // No fault of the network can harm nodes that never write to each other.
+        let mut have_talked = false;
+        for (from, sent) in run.traffic.links.iter().enumerate() {
+            have_talked |= sent.iter().sum::<u64>() > sent[from];
+        }
+        let has_missed = |class, hits| have_talked && hits == 0 && self.nemeses.contains(&class);
+
+        run.played.iter().find_map(|item| match &item.action {
+            Action::Fault(Fault::Clock(..), _) if run.is_real_time => {
+                Some("no clock can jump in real time; use another --mode, or leave out that fault")
+            }
+            Action::Fault(Fault::Pause(_), _) if run.is_real_time && !cfg!(unix) => {
+                Some("this system cannot pause a node in real time; use the stepped mode")
+            }
+            Action::Request(..) | Action::Fault(Fault::Kill(_) | Fault::Pause(_) | Fault::Clock(..), _) => {
+                None
+            }
+            _ if self.nodes.len() == 1 => Some("a fault of the network needs two nodes; raise --node-count"),
+            Action::Fault(Fault::Loss(_), _) if has_missed(Nemesis::Loss, run.traffic.lost) => {
+                Some("no message was lost; raise --rate or --time-limit")
+            }
+            Action::Fault(Fault::Duplicate(_), _)
+                if has_missed(Nemesis::Duplicate, run.traffic.duplicated) =>
+            {
+                Some("no message was duplicated; raise --rate or --time-limit")
+            }
+            Action::Fault(..) => None,
+        })
     }
 }
 

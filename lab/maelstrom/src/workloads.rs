@@ -174,7 +174,7 @@ fn search_limits() -> synod_linearizability::Options {
 }
 
 /// Reads an integer. Some languages print `3` as `3.0`.
-fn integer(value: &Value) -> Option<i64> {
+pub(crate) fn integer(value: &Value) -> Option<i64> {
     let is_whole = |number: &f64| number.fract() == 0.0 && number.abs() < 9e15;
     value.as_i64().or_else(|| value.as_f64().filter(is_whole).map(|number| number as i64))
 }
@@ -183,8 +183,7 @@ fn integer(value: &Value) -> Option<i64> {
 fn check_final_reads(calls: &[Call], findings: &mut Findings) {
     let finals = || calls.iter().filter(|call| call.is_final);
     for Call { node, node_name, .. } in finals().filter(|call| !call.is_ok("read")) {
-        let reason =
-            format!("{node_name} answered no final read, so it is unknown whether the nodes converged");
+        let reason = format!("{node_name} answered no final read, so the nodes may differ; see its log");
         let is_read = finals().any(|other| other.node == *node && other.is_ok("read"));
         if !is_read && !findings.unknown.contains(&reason) {
             findings.unknown.push(reason);

@@ -14,6 +14,8 @@ pub const MAX_BYTES: usize = 64 << 20;
 pub struct Launch {
     /// The program and its arguments. The list is never empty.
     pub command: Vec<OsString>,
+    /// The working folder, if it is not the current one.
+    pub folder: Option<PathBuf>,
     /// Variables to add to the environment.
     pub environment: Vec<(String, String)>,
     /// The source of all random numbers in this life.

@@ -57,6 +57,9 @@ impl Process {
         let log = log.transpose()?;
         let mut command = Command::new(&launch.command[0]);
         command.args(&launch.command[1..]).envs(launch.environment.iter().cloned());
+        if let Some(folder) = &launch.folder {
+            command.current_dir(folder);
+        }
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         command.stderr(if log.is_some() { Stdio::piped() } else { Stdio::null() });
         let group = group::Group::for_command(&mut command)?;

@@ -21,8 +21,7 @@ pub(super) struct Clients {
     /// The read that each node gets at the end, when the faults are over and the nodes have had time to
     /// converge.
     pub(super) last_read: Option<Value>,
-    /// The kind and text of the first warning of each kind. A warning is about an error that Maelstrom would
-    /// let pass.
+    /// The kind and text of the first warning of each kind.
     pub(super) warnings: Vec<(String, String)>,
     /// The message of each violation that was found, with its property.
     pub(super) violations: Vec<(String, String)>,
@@ -31,6 +30,8 @@ pub(super) struct Clients {
     request_types: Vec<(String, bool)>,
     /// The reason why the latest history proves too little, until one proves enough.
     inconclusive: Option<String>,
+    /// The reason why the checker gave up on some history. No other history makes up for that.
+    undecided: Option<String>,
 }
 
 impl Clients {
@@ -80,6 +81,7 @@ impl Clients {
             violations: Vec::new(),
             request_types: Vec::new(),
             inconclusive: Some("no request got a reply".into()),
+            undecided: None,
         })
     }
 
@@ -94,6 +96,7 @@ impl Clients {
             self.violations.push((message.clone(), self.test.property_of(&finding.kind)));
             return Err(message);
         }
+        self.undecided = self.undecided.take().or(findings.undecided);
         for warning in findings.doubts {
             if self.warnings.iter().all(|(kind, _)| *kind != warning.kind) {
                 self.warnings.push((warning.kind, warning.text));
@@ -126,7 +129,10 @@ impl Clients {
     /// property.
     pub(super) fn inconclusive_reason(&self) -> Option<String> {
         let unserved = self.request_types.iter().find(|(_, is_served)| !is_served);
-        unserved.map(|(kind, _)| format!("no `{kind}` request was served")).or(self.inconclusive.clone())
+        let unserved = unserved.map(|(kind, _)| format!("no `{kind}` request was served"));
+        let too_little =
+            unserved.or(self.inconclusive.clone()).map(|why| format!("{why}; raise --timers or --requests"));
+        self.undecided.clone().or(too_little)
     }
 }
 

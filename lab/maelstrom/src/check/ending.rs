@@ -7,18 +7,21 @@
 //! A state of the model is quiet if all nodes are up and nothing is in flight.
 use std::collections::VecDeque;
 
+use serde_json::{Value, json};
 use synod_protocol::Violation;
 
 use super::{
     model::{NO_LAST_READ, NodeState, Operation, SearchContext, request_message},
     steps::{Sent, StepCache, TextId},
 };
-use crate::Outcome;
+use crate::{Outcome, workloads::integer};
 
 /// Every timer expires this often before the last reads, unless a round changes no node.
 const ROUNDS: usize = 20;
 /// A round that delivers this many messages is cut off, because the nodes may answer each other for ever.
 const MAX_DELIVERIES: usize = 1000;
+/// A log has at most two messages, so this many polls reach its end.
+const MAX_POLLS: usize = 3;
 /// The last reads come from this client, whose number no script has.
 const READER: u32 = 99;
 
@@ -42,8 +45,10 @@ pub(super) fn judge(
         explanation +=
             "Then the nodes recover: their timers expire again and again, and every message arrives.\n";
         let mut are_all_read = true;
-        for node in 0..recovery.nodes.len() {
-            let call = node as u64 + 1;
+        let mut reads = VecDeque::from_iter((0..recovery.nodes.len()).map(|node| (node, read.clone(), 1)));
+        let mut call = 0;
+        while let Some((node, read, nth)) = reads.pop_front() {
+            call += 1;
             // Times are positions among all calls and returns, so this is after every earlier one.
             let called = 2 * history.len() as u64;
             let message = request_message(recovery.steps, READER, call, read.clone());
@@ -56,7 +61,12 @@ pub(super) fn judge(
                 }
                 None => format!("{name} does not answer the last read.\n"),
             };
-            let request = recovery.steps.intern(read.clone());
+            if nth < MAX_POLLS
+                && let Some(poll) = reply.and_then(|body| next_poll(&recovery.steps.value(body)))
+            {
+                reads.push_front((node, poll, nth + 1));
+            }
+            let request = recovery.steps.intern(read);
             let returned = reply.map(|body| (called + 1, body));
             history.push(Operation {
                 client: READER + node as u32,
@@ -80,6 +90,13 @@ pub(super) fn judge(
     }
     // The first finding of the workload's checker names the violated property.
     clients.judge(steps, &history).map_err(|finding| Violation::named(finding.into(), explanation))
+}
+
+/// Returns the poll that goes on after a reply with messages. A poll may stop early, so only an empty one
+/// shows that the log has lost its end.
+fn next_poll(reply: &Value) -> Option<Value> {
+    let last_offset = integer(&reply["msgs"]["k"].as_array()?.last()?[0])?;
+    Some(json!({"type": "poll", "offsets": {"k": last_offset.saturating_add(1)}}))
 }
 
 struct Recovery<'a> {

@@ -18,9 +18,6 @@ pub(super) type TextId = u32;
 /// The arguments are a message, and the JSON fields that give the step its time and state.
 pub type Exchange = Box<dyn FnMut(&str, &str) -> Result<Step, Stopped>>;
 
-/// The second process repeats at most this many steps.
-const MAX_REPEATED: usize = 20_000;
-
 /// All that a step depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Input {
@@ -149,7 +146,7 @@ impl StepCache {
     /// reversed, because state outside `state` would develop in the same way in the same order.
     pub(super) fn repeat(&mut self, fresh: Exchange) -> Option<String> {
         self.program = fresh;
-        for index in (0..self.executed.len().min(MAX_REPEATED)).rev() {
+        for index in (0..self.executed.len()).rev() {
             let input = self.executed[index];
             let first = self.outcomes[&input].clone();
             let difference = match self.execute(input) {

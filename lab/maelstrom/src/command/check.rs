@@ -79,7 +79,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     if args.program.nodes.is_empty() {
         args.program.node_count.get_or_insert(3);
     }
-    let test = args.program.test().map_err(Error::Usage)?;
+    let mut test = args.program.test().map_err(Error::Usage)?;
     let workload = test.workload.name();
     let nodes = test.nodes.len();
     if nodes > MAX_NODES {
@@ -91,6 +91,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     let budget = Budget { requests, timers, drops: losses, duplicates, crashes, retries: 0 };
     let folder = args.out.unwrap_or_else(|| format!("synod-out/maelstrom-{workload}-check").into());
     let log = files::prepare(&folder).map_err(|error| Error::Environment(error.to_string()))?.join("all.log");
+    test.scratch = Some(folder);
 
     let shows_progress = stderr().is_terminal();
     let progress = |what: &str| {
@@ -111,7 +112,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
         let Checked { counts, steps, problem, path, ending, warnings } = checked;
         let result = json!({
             "workload": workload,
-            "verdict": format!("{verdict:?}").to_lowercase(),
+            "verdict": verdict.name(),
             "reason": problem.map(|(_, why)| why),
             "properties": properties,
             "states": counts.unique,

@@ -1,8 +1,9 @@
 //! The options of `synod maelstrom test`, and their limits.
 use std::{
-    ffi::OsString,
+    env,
+    ffi::{OsStr, OsString},
     ops::RangeInclusive,
-    path::{self, PathBuf},
+    path::{self, Path, PathBuf},
     time::Duration,
 };
 
@@ -81,7 +82,7 @@ pub struct ProgramArgs {
     #[arg(long, value_name = "N", default_value_t = 16)]
     pub max_writes_per_key: u64,
 
-    /// Count as violations the errors that Maelstrom lets pass, which are warnings otherwise
+    /// Count warnings about the form of replies as violations
     #[arg(long)]
     pub strict: bool,
 
@@ -219,6 +220,33 @@ fn availability(text: &str) -> Result<f64, String> {
         .ok_or_else(|| "give `total`, or a number from 0 to 1".into())
 }
 
+/// Makes the paths among the program's arguments absolute, because nodes start in an empty folder.
+fn with_absolute_paths(arguments: &[OsString]) -> Vec<OsString> {
+    let mut changed = Vec::new();
+    let mut is_class_path = false;
+    for argument in arguments {
+        let absolute = if is_class_path {
+            env::join_paths(env::split_paths(argument).flat_map(path::absolute)).ok()
+        } else if let Some((option, value)) = argument.to_str().and_then(|it| it.split_once('=')) {
+            absolute_path(value.as_ref()).map(|path| format!("{option}={}", path.display()).into())
+        } else {
+            absolute_path(argument)
+        };
+        changed.push(absolute.unwrap_or_else(|| argument.clone()));
+        is_class_path = matches!(argument.to_str(), Some("-cp" | "-classpath" | "--class-path"));
+    }
+    changed
+}
+
+/// Returns the absolute path of an existing file or folder. A bare word such as `raft` or `data` is not taken
+/// for the folder of that name, because it is more often a mode, or where the node will put its files.
+fn absolute_path(word: &OsStr) -> Option<OsString> {
+    let path = Path::new(word);
+    let is_bare = path.file_name() == Some(word);
+    let is_path = if is_bare { path.is_file() } else { path.exists() };
+    if is_path { path::absolute(path).ok().map(Into::into) } else { None }
+}
+
 impl ProgramArgs {
     /// Returns a test of this program and cluster, with defaults for all else.
     ///
@@ -248,7 +276,7 @@ impl ProgramArgs {
         // otherwise.
         let program =
             path::absolute(&self.bin).ok().filter(|path| path.is_file()).unwrap_or_else(|| self.bin.clone());
-        let command = [program.into()].into_iter().chain(self.arguments.iter().cloned()).collect();
+        let command = [program.into()].into_iter().chain(with_absolute_paths(&self.arguments)).collect();
         let mut test = Test::new(command, workload, count);
         if !names.is_empty() {
             Self::check_names(&names)?;

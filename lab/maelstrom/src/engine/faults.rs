@@ -20,6 +20,7 @@ impl<'a> Engine<'a> {
         }
         let launch = Launch {
             command: self.test.command.clone(),
+            folder: self.working_folder.as_ref().map(|folder| folder.path().to_owned()),
             environment: vec![("SYNOD_MAELSTROM".into(), "1".into())],
             seed: Random::new(self.test.seed, &[purpose::PROGRAMS, node as u64, process.boot_count]).bits(),
             stderr: self.logs.as_ref().map(|logs| logs.join(format!("{}.log", self.test.nodes[node]))),

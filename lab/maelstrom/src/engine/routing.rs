@@ -341,9 +341,11 @@ impl Engine<'_> {
         // duplicated.
         let delays = self.network.delays(from, to);
         let Some((first, others)) = delays.split_first() else {
+            self.run.traffic.lost += 1;
             return self.drop_packet(&packet, Loss::Lost);
         };
         for delay in others {
+            self.run.traffic.duplicated += 1;
             let copy = self.duplicate(&packet);
             self.deliver_after(*delay, copy);
         }

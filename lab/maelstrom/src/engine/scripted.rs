@@ -55,11 +55,9 @@ impl Test {
         let broken = (0..up).try_for_each(|node| engine.boot(node)).err();
         let mut scripted = Scripted { engine, broken };
         script(&mut scripted);
-        let is_real_time = false;
         let result = self.check_and_write_files(
             &plan,
             scripted.engine.finish(scripted.broken),
-            is_real_time,
             folder,
             &|_progress| {},
         )?;

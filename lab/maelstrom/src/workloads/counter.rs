@@ -82,7 +82,7 @@ impl Workload for Counter {
                     sum_ranges[sum_ranges.partition_point(|(began, ..)| *began <= call.ended) - 1];
                 if !(min..=max).contains(&value) {
                     let text = || format!("a read returns {value}, and the adds so far give {min} to {max}");
-                    findings.warn(finding_kind::IMPOSSIBLE_READ, &[index], &text);
+                    findings.violate(finding_kind::IMPOSSIBLE_READ, &[index], &text);
                 }
                 continue;
             }
@@ -99,7 +99,8 @@ impl Workload for Counter {
             }
             let (first, first_value) = *first_final.get_or_insert((index, value));
             if value != first_value {
-                findings.warn(finding_kind::DIVERGENCE, &[first, index], &|| "two final reads differ".into());
+                findings
+                    .violate(finding_kind::DIVERGENCE, &[first, index], &|| "two final reads differ".into());
             }
         }
         // A node that answered none of its final reads makes the test inconclusive.

@@ -2,21 +2,21 @@
 //! read.
 //!
 //! `assign` and `drain` are instructions to the client, which `Consumer` turns into real requests. To drain
-//! is to poll logs to their ends after all faults are healed. The engine calls `follow_up` after each reply,
-//! and `retry` periodically after the final polls.
+//! is to poll logs to their ends and list their commits, after all faults are healed. The engine calls
+//! `follow_up` after each reply, and `retry` periodically after the final polls.
 mod check;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde_json::{Map, Value, json};
 
 use super::{Options, Requests, Session, Workload, integer, keys::Keys};
-use crate::{Call, Findings, Test};
+use crate::{Call, Findings, Outcome, Test};
 
 /// One of the final polls names at most this many logs.
 const LOGS_PER_POLL: usize = 16;
-/// A node may answer from an old state, so a final poll that lacks acknowledged messages is repeated at once
-/// up to this many times.
+/// A node may answer from an old state, so a final poll or list that lacks something acknowledged is repeated
+/// at once up to this many times.
 const RETRIES: usize = 50;
 
 pub(super) struct Kafka(pub(super) Options);
@@ -73,8 +73,14 @@ impl Workload for Kafka {
                 *end = integer(&send.body()["offset"]).max(*end);
             }
         }
+        let mut commits = Map::new();
+        for (key, (_, least)) in check::lasting_commits(calls) {
+            if ends.contains_key(key) {
+                commits.insert(key.into(), least.into());
+            }
+        }
         let ends: Map<String, Value> = ends.into_iter().map(|(key, end)| (key.into(), end.into())).collect();
-        (!keys.is_empty()).then(|| json!({"type": "drain", "keys": keys, "ends": ends}))
+        (!keys.is_empty()).then(|| json!({"type": "drain", "keys": keys, "ends": ends, "commits": commits}))
     }
 
     fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
@@ -100,6 +106,8 @@ struct Consumer {
     draining: Option<(Vec<String>, usize)>,
     /// The highest acknowledged offset of each log, kept until a final poll has read that offset.
     unread_ends: Map<String, Value>,
+    /// The least offset that each log must list as committed, kept until a final list has done so.
+    unlisted_commits: Map<String, Value>,
     /// How many immediate retries are left for the current batch of logs.
     retries_left: usize,
     retries_per_batch: usize,
@@ -137,6 +145,31 @@ impl Consumer {
         self.assign(&keys);
         Some(self.poll())
     }
+
+    /// Returns a request for the commits that the current batch of logs has yet to show, or else goes on to
+    /// the next batch.
+    fn list_commits(&mut self) -> Option<Value> {
+        let keys: Vec<&String> =
+            self.offsets.keys().filter(|key| self.unlisted_commits.contains_key(*key)).collect();
+        if keys.is_empty() {
+            return self.drain_next();
+        }
+        Some(json!({"type": "list_committed_offsets", "keys": keys}))
+    }
+
+    fn follow_final_list(&mut self, call: &Call) -> Option<Value> {
+        if call.outcome == Outcome::Ok {
+            let body = call.body();
+            self.unlisted_commits.retain(|key, least| {
+                !self.offsets.contains_key(key) || integer(&body["offsets"][key]).or(Some(0)) < least.as_i64()
+            });
+        }
+        if self.retries_left == 0 {
+            return self.drain_next();
+        }
+        self.retries_left -= 1;
+        self.list_commits()
+    }
 }
 
 impl Session for Consumer {
@@ -157,22 +190,27 @@ impl Session for Consumer {
             Some("drain") => {
                 self.unread_ends = operation["ends"].as_object().cloned().unwrap_or_default();
                 self.unread_ends.retain(|_, end| !end.is_null());
+                self.unlisted_commits = operation["commits"].as_object().cloned().unwrap_or_default();
                 self.drain(keys, RETRIES).unwrap_or_else(|| self.poll())
             }
             _ => operation.clone(),
         }
     }
 
-    /// Drains the logs whose ends are still unread. It needs no immediate retries, because the engine calls
-    /// it again.
+    /// Drains the logs whose ends or commits are still unread. It needs no immediate retries, because the
+    /// engine calls it again.
     fn retry(&mut self) -> Option<Value> {
         let retries_per_batch = 0;
-        self.drain(self.unread_ends.keys().cloned().collect(), retries_per_batch)
+        let keys: BTreeSet<&String> = self.unread_ends.keys().chain(self.unlisted_commits.keys()).collect();
+        self.drain(keys.into_iter().cloned().collect(), retries_per_batch)
     }
 
     /// Advances the offsets past what a poll returned. A normal poll is followed by a commit. A final poll is
-    /// followed by another, until the current batch of logs yields nothing new, and then by the next batch.
+    /// followed by another, until the current batch of logs yields nothing new, and then by a list.
     fn follow_up(&mut self, call: &Call) -> Option<Value> {
+        if call.is_final && call.kind() == "list_committed_offsets" {
+            return self.follow_final_list(call);
+        }
         if call.kind() != "poll" {
             return None;
         }
@@ -197,7 +235,7 @@ impl Session for Consumer {
                 if last_read_offsets.is_empty() {
                     let is_behind = self.offsets.iter().any(|(key, _)| self.unread_ends.contains_key(key));
                     if !is_behind || self.retries_left == 0 {
-                        return self.drain_next();
+                        return self.list_commits();
                     }
                     self.retries_left -= 1;
                 }

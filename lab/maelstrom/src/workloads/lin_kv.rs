@@ -50,11 +50,9 @@ impl Workload for LinKv {
         Some(if kind == "read" { &["value"] } else { &[] })
     }
 
-    /// Adds the result to `findings`. An entry in `unknown` makes the test inconclusive, whereas one in
-    /// `notes` changes no verdict.
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        // Maelstrom ignores a failed `cas`, and so does the first pass. The second also checks the values
-        // that such calls observed, and its failure is only a warning.
+        // The first pass leaves out each failed `cas`, because a counterexample without them is easier to
+        // follow. The second also checks the values that such calls observed.
         for with_failed_cas in [false, true] {
             let mut call_indices = Vec::new();
             let mut operations = Vec::new();
@@ -77,13 +75,13 @@ impl Workload for LinKv {
                 Verdict::NotLinearizable(violation) => {
                     let offending_calls: Vec<usize> =
                         violation.counterexample.iter().map(|it| call_indices[*it]).collect();
-                    let report = if with_failed_cas { Findings::warn } else { Findings::violate };
-                    return report(findings, "not linearizable", &offending_calls, &|| {
-                        violation.reason.clone()
-                    });
+                    return findings
+                        .violate("not linearizable", &offending_calls, &|| violation.reason.clone());
                 }
-                _ if with_failed_cas => findings.notes.push("the failed `cas` calls were not checked".into()),
-                _ => return findings.unknown.push("the search for a linearization passed its limits".into()),
+                _ => {
+                    let why = "the search for a linearization passed its limits; lower --concurrency";
+                    return findings.give_up(why.into());
+                }
             }
         }
     }

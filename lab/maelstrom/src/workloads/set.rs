@@ -92,19 +92,19 @@ impl Workload for Set {
                 let element =
                     integer(value).and_then(|it| index_of_value.get(&it)).map(|it| &mut elements[*it]);
                 let Some(element) = element.filter(|it| calls[it.added_by].began < read.ended) else {
-                    findings.warn(finding_kind::INVENTED_VALUE, &[index], &|| {
+                    findings.violate(finding_kind::INVENTED_VALUE, &[index], &|| {
                         format!("no client had added {value}")
                     });
                     continue;
                 };
                 if element.last_present.replace(index) == Some(index) {
-                    findings.warn(finding_kind::DUPLICATE_VALUE, &[index], &|| {
+                    findings.violate(finding_kind::DUPLICATE_VALUE, &[index], &|| {
                         format!("a read has {value} twice")
                     });
                 }
                 if matches!(calls[element.added_by].outcome, Outcome::Failed(_)) {
                     let text = || format!("{value} was refused with a definite error, and is in a read");
-                    findings.warn(finding_kind::REFUSED_VALUE, &[element.added_by, index], &text);
+                    findings.violate(finding_kind::REFUSED_VALUE, &[element.added_by, index], &text);
                 }
                 if element.known_by.is_none_or(|known| read.ended < calls[known].ended) {
                     element.known_by = Some(index);
@@ -135,7 +135,7 @@ fn check_elements(elements: &[Element], calls: &[Call], findings: &mut Findings)
             Some(read) => latencies.push(calls[read].began - calls[known].ended),
             None => match last_absent.filter(|read| calls[*read].is_final) {
                 // The value was never acknowledged, and the final reads were the first to show it.
-                Some(read) => findings.warn(finding_kind::DIVERGENCE, &[known, read], &|| {
+                Some(read) => findings.violate(finding_kind::DIVERGENCE, &[known, read], &|| {
                     format!("only some of the final reads have {value}")
                 }),
                 None => latencies.push(Duration::ZERO),
@@ -143,7 +143,7 @@ fn check_elements(elements: &[Element], calls: &[Call], findings: &mut Findings)
         }
     }
     if latencies.is_empty() {
-        findings.unknown.push("no value reached all nodes".into());
+        findings.unknown.push("no value reached all nodes, so more requests are needed".into());
     }
     findings.figures.insert("stable_latency_ms".into(), quantiles(&mut latencies.into_iter()));
 }

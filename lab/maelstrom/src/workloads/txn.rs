@@ -78,9 +78,6 @@ impl Workload for Txn {
                 findings.warn_of_schema(index, "an operation of more than three parts");
             }
         }
-        if !self.has_lists {
-            read_zeros_as_null(&mut transactions, findings);
-        }
         check_reads(&transactions, findings);
         let history = match self.has_lists {
             true => TransactionHistory::new(transactions),
@@ -102,7 +99,7 @@ impl Workload for Txn {
             let is_weaker_violated = weaker_violation.is_some();
             match weaker_violation.unwrap_or_else(|| report.verdict(*stronger)) {
                 Verdict::Violated(_) if !is_weaker_violated => findings.unknown.push(format!(
-                    "{model} is not checked: Synod knows that it holds only if {stronger} does, which is violated"
+                    "{model} is not checked: Synod knows that it holds only if {stronger} does, which is violated; name another model"
                 )),
                 Verdict::Violated(kinds) => {
                     let kind = finding_kind::violation_of(model);
@@ -111,14 +108,10 @@ impl Workload for Txn {
                         anomaly.map_or(&[][..], |it| &it.transactions[..it.transactions.len().min(MAX_LISTED)]);
                     findings.violate(&kind, shown, &|| anomaly.map_or_else(|| kinds[0].name(), explain));
                 }
-                // Only the search over registers can give up. For lists, this verdict means that no read
-                // showed some appends' order.
-                Verdict::NoAnomalyFound if !self.has_lists => {
-                    findings
-                        .unknown
-                        .push(format!("the search for an order of writes that is {stronger} passed its limits"));
+                Verdict::NoAnomalyFound => {
+                    findings.give_up(format!("the checker could not decide {stronger}; make fewer requests, or name another model"));
                 }
-                Verdict::Holds | Verdict::NoAnomalyFound => {}
+                Verdict::Holds => {}
             }
         }
         let strongest = report.strongest().into_iter().map(|model| model.name());
@@ -168,28 +161,6 @@ impl Txn {
     }
 }
 
-/// Treats a read of 0 as a read of a missing key, with a warning, unless some transaction writes 0. A map in
-/// Go returns 0 for a missing key, and Maelstrom lets that pass.
-fn read_zeros_as_null(transactions: &mut [Transaction], findings: &mut Findings) {
-    let zero = checker_value(&json!(0));
-    let writes_zero =
-        |operation: &Operation| matches!(operation, Operation::Append { value, .. } if *value == zero);
-    if transactions.iter().flat_map(|transaction| &transaction.operations).any(writes_zero) {
-        return;
-    }
-    for (index, transaction) in transactions.iter_mut().enumerate() {
-        for operation in &mut transaction.operations {
-            if let Operation::Read { list: Some(found), .. } = operation
-                && found.pop_if(|value| *value == zero).is_some()
-            {
-                findings.warn("zero for null", &[index], &|| {
-                    "a read returns 0, which no client wrote; a missing key is null".into()
-                });
-            }
-        }
-    }
-}
-
 /// Reports two cases that the weak models would pass: no transaction reads another's write, or one misses its
 /// own.
 fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
@@ -206,14 +177,16 @@ fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
             has_seen_another |= found.len() > usize::from(own_write.is_some())
                 || found.last().is_some_and(|it| Some(it) != own_write);
             if own_write.is_some() && found.is_empty() {
-                findings.warn("own write unseen", &[index], &|| {
+                findings.violate("own write unseen", &[index], &|| {
                     "a transaction finds nothing in a key that it has written".into()
                 });
             }
         }
     }
     if !has_seen_another {
-        findings.unknown.push("no transaction read what another one wrote".into());
+        findings
+            .unknown
+            .push("no transaction read what another one wrote, so more requests are needed".into());
     }
 }
 

@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 NODES = Path(__file__).with_name("nodes.py")
 IDS = "-w unique-ids --time-limit 1"
 SET = "-w broadcast --node-count 1 --time-limit 1 --rate 10 --strict"
-COUNTER = "-w g-counter --node-count 1 --time-limit 1 --rate 20 --strict"
+COUNTER = "-w g-counter --node-count 1 --time-limit 1 --rate 20"
 KAFKA = "-w kafka --node-count 2 --concurrency 2n --time-limit 3 --rate 50"
 TXN = "-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 0.25 --rate 2000 --key-count 2 --consistency-models"
 
@@ -31,15 +31,15 @@ CASES = [
     ("registers", f"{TXN} monotonic-atomic-view", 1, "not monotonic-atomic-view: G1b"),
     ("registers whole", f"{TXN} PL-2", 0, "Replies, read-committed"),
     ("registers whole", f"{TXN} read-atomic", 2, "not checked: read-atomic"),
-    ("registers whole", f"{TXN} read-atomic,PL-2+ --concurrency 1", 0, "read-atomic, PL-2+"),
+    ("registers whole", f"{TXN} read-atomic,PL-2+ --rate 50", 0, "read-atomic, PL-2+"),
     ("kafka cache", f"{KAFKA} --latency 20 --strict", 0, "✓ valid"),
-    ("kafka forgets", f"{KAFKA} --strict", 1, "✗ lost commit"),
-    ("kafka local", KAFKA, 0, "warning: lost commit"),
+    ("kafka forgets", KAFKA, 1, "✗ lost commit"),
+    ("kafka local", KAFKA, 1, "✗ lost commit"),
     ("kafka null", f"{KAFKA} --strict --seed 2", 1, "refuse null in place of an empty map"),
     ("counter 0", COUNTER, 0, "✓ valid"),
     ("counter -7", COUNTER, 1, "✗ impossible read"),
     ("counter 1000", COUNTER, 1, "✗ impossible read"),
-    ("counter 0.0", COUNTER, 1, "refuse a value with a decimal point"),
+    ("counter 0.0", f"{COUNTER} --strict", 1, "refuse a value with a decimal point"),
     ("broadcast", SET, 0, "✓ valid"),
     ("broadcast topology", SET, 1, "refuse the field `topology`"),
     ("broadcast null-id", SET, 1, "refuse the `msg_id` null"),

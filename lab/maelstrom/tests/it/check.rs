@@ -225,7 +225,10 @@ fn isolated_server(node: &mut NodeStep) {
         "cas" if before == 0 => (json!({"type": "error", "code": error_code::KEY_DOES_NOT_EXIST}), None),
         "cas" => (json!({"type": "error", "code": error_code::PRECONDITION_FAILED}), None),
         "send" => (json!({"offset": before}), Some(node.field("msg"))),
-        "poll" => (json!({"msgs": {"k": log.iter().enumerate().collect::<Vec<_>>()}}), None),
+        "poll" => {
+            let from = node.field("offsets")["k"].as_u64().unwrap() as usize;
+            (json!({"msgs": {"k": log.iter().enumerate().skip(from).collect::<Vec<_>>()}}), None)
+        }
         // This is a `txn`, whose operations have the form `["r" | "w" | "append", key, value]`.
         _ => {
             let mut operations = list(&node.field("txn"));
@@ -276,6 +279,15 @@ fn each_workload_accepts_one_server_and_rejects_two_that_do_not_talk() {
     assert_valid(&check(Name::Echo, 2, "requests=2,crashes=1", isolated_server));
     let constant_echo = |node: &mut NodeStep| node.reply(json!({"echo": "a"}));
     assert_snapshot!(reason(&check(Name::Echo, 1, "requests=2", constant_echo), Verdict::Invalid), @"wrong echo: the reply has another payload");
+}
+
+#[test]
+fn a_log_that_loses_its_end_is_invalid() {
+    let keeps_one = |node: &mut NodeStep| {
+        isolated_server(node);
+        node.state = list(&node.state).into_iter().take(1).collect();
+    };
+    assert!(reason(&check(Name::Kafka, 1, "requests=2", keeps_one), Verdict::Invalid).starts_with("unseen"));
 }
 
 #[test]

@@ -14,7 +14,7 @@ use synod_tests_child::lines_labelled;
 use crate::{
     node::{
         MS, Node, assert_valid, empty_folder, fault_between, new_test, request_at, run_and_shrink, run_plan,
-        run_random_plan,
+        run_random_plan, unknown_reasons,
     },
     workloads::{echo, forward_broadcast},
 };
@@ -57,6 +57,21 @@ fn faults_stop_the_messages_that_they_name() {
     assert_eq!(delivered_pings(2, Fault::Duplicate(percent)), "01 01 10 10");
     assert_eq!(delivered_pings(3, Fault::Kill(vec![2])), "01 10");
     assert_eq!(delivered_pings(2, Fault::Pause(vec![1])), "01 10");
+}
+
+#[test]
+fn a_fault_that_strikes_nothing_leaves_no_verdict() {
+    for (nodes, fault, why) in [
+        (1, Fault::Cut(vec![0]), "needs two nodes"),
+        (2, Fault::Loss(100), "no message was lost"),
+        (2, Fault::Duplicate(100), "no message was duplicated"),
+    ] {
+        let mut test = new_test(Name::Broadcast, nodes);
+        test.nemeses = vec![Nemesis::Loss, Nemesis::Duplicate];
+        let broadcast = request_at(10, 0, json!({"type": "broadcast", "message": 1}));
+        let plan = Plan { items: vec![fault_between(0, 5, fault), broadcast], end: 20 * MS };
+        assert!(unknown_reasons(&run_plan(&test, &plan, forward_broadcast)).contains(why));
+    }
 }
 
 #[test]

@@ -150,7 +150,7 @@ fn logs_that_cannot_be_read_at_the_end_are_not_valid() {
             *reply = json!({"type": "error", "code": error_code::TEMPORARILY_UNAVAILABLE});
         }
     });
-    assert_snapshot!(unknown_reasons(&result), @"the final polls failed before the end of log 0");
+    assert_snapshot!(unknown_reasons(&result), @"the final polls failed before the end of log 0; see the nodes' logs");
 }
 
 /// The final polls begin at second 14.
@@ -186,9 +186,18 @@ fn the_final_polls_end_even_if_the_log_does_not() {
 }
 
 #[test]
-fn an_offset_that_nobody_committed_raises_a_warning() {
-    assert_warning(
-        &run_with_bug("list_committed_offsets", |_, reply| reply["offsets"] = json!({"0": 9999})),
-        "offset never committed",
-    );
+fn committed_offsets_may_be_stale_but_not_invented_or_lost() {
+    let list = "list_committed_offsets";
+    assert_valid(&run_with_bug(list, |node, reply| {
+        if node.now.as_secs() < 10 || node.increment("lists") < 5 {
+            reply["offsets"] = json!({});
+        }
+    }));
+    let invents = run_with_bug(list, |_, reply| reply["offsets"]["0"] = 9999.into());
+    assert_invalid(&invents, "offset never committed");
+    assert_invalid(&run_with_bug(list, |_, reply| reply["offsets"] = json!({})), "lost commit");
+    let refuses = run_with_bug("commit_offsets", |_, reply| {
+        *reply = json!({"type": "error", "code": error_code::TEMPORARILY_UNAVAILABLE});
+    });
+    assert_invalid(&refuses, "offset never committed");
 }

@@ -145,8 +145,8 @@ fn a_plan_that_the_checker_cannot_judge_is_not_held_against_the_node() {
     let plan = twice(json!({"type": "send", "key": "a", "msg": 1}));
     assert_snapshot!(unknown_reasons(&run_plan(&new_test(Name::Kafka, 1), &plan, |node| node.reply_error(error_code::CRASH))), @"
     the plan sends 1 to log a twice
-    no `send` request succeeded
-    no `poll` request succeeded
+    no `send` request succeeded; see the nodes' logs, or raise --time-limit
+    no `poll` request succeeded; see the nodes' logs, or raise --time-limit
     ");
     let plan = twice(json!({"type": "txn", "txn": [["append", 1, 1]]}));
     let mirror = |node: &mut crate::node::Node| node.reply(json!({"txn": node.body["txn"]}));

@@ -78,7 +78,7 @@ fn replies_need_their_type_and_fields() {
 #[test]
 fn a_node_that_refuses_everything_is_not_valid() {
     let mut test = new_test(Name::UniqueIds, 1);
-    assert_snapshot!(unknown_reasons(&run_random_plan(&test, |node| node.reply_error(error_code::TEMPORARILY_UNAVAILABLE))), @"no `generate` request succeeded");
+    assert_snapshot!(unknown_reasons(&run_random_plan(&test, |node| node.reply_error(error_code::TEMPORARILY_UNAVAILABLE))), @"no `generate` request succeeded; see the nodes' logs, or raise --time-limit");
     test.rate = 0.0;
     assert_snapshot!(unknown_reasons(&run_random_plan(&test, echo)), @"no request was made; raise --rate or --time-limit");
 }
@@ -105,12 +105,12 @@ fn errors_count_against_availability() {
 }
 
 #[test]
-fn nodes_without_a_client_are_noted() {
+fn nodes_without_a_client_are_not_valid() {
     let mut test = new_test(Name::Echo, 3);
     test.clients = 2;
     assert_snapshot!(run_random_plan(&test, echo).explain(&test), @"
-    note: only 2 of the 3 nodes had a client, and the others were not checked; raise --concurrency
-    ✓ valid
+    not checked: Echo Returns the Payload
+    ? unknown: n2 had no client; raise --concurrency to 1n
     ");
 }
 
@@ -219,7 +219,9 @@ fn partition_test(workload: Name) -> Test {
 
 #[test]
 fn broadcast_needs_retries_under_partitions() {
-    assert_valid(&run_random_plan(&new_test(Name::Broadcast, 5), forward_broadcast));
+    let mut slow_links = new_test(Name::Broadcast, 5);
+    slow_links.latency = Duration::from_secs(6);
+    assert_valid(&run_random_plan(&slow_links, forward_broadcast));
     assert_valid(&run_random_plan(
         &partition_test(Name::Broadcast),
         gossiping_replica("messages", Value::from),
@@ -260,8 +262,8 @@ fn a_set_keeps_its_elements_and_makes_up_none() {
     assert_valid(&check(Value::from));
     assert_invalid(&check(|values| values.into_iter().filter(|it| *it != 5).collect()), "lost value");
     assert_invalid(&check(|values| values.len().into()), "malformed reply");
-    assert_warning(&check(|values| values.into_iter().chain([json!(-1)]).collect()), "invented value");
-    assert_warning(&check(|values| [values.clone(), values].concat().into()), "duplicate value");
+    assert_invalid(&check(|values| values.into_iter().chain([json!(-1)]).collect()), "invented value");
+    assert_invalid(&check(|values| [values.clone(), values].concat().into()), "duplicate value");
 }
 
 #[test]
@@ -271,18 +273,18 @@ fn a_node_without_a_final_read_is_not_valid() {
             true => node.reply_error(error_code::TEMPORARILY_UNAVAILABLE),
             false => forward_broadcast(node),
         };
-    assert_snapshot!(unknown_reasons(&run_random_plan(&new_test(Name::Broadcast, 2), refuses_final_read)), @"n1 answered no final read, so it is unknown whether the nodes converged");
+    assert_snapshot!(unknown_reasons(&run_random_plan(&new_test(Name::Broadcast, 2), refuses_final_read)), @"n1 answered no final read, so the nodes may differ; see its log");
 }
 
 #[test]
-fn final_reads_that_differ_in_an_unacknowledged_value_raise_a_warning() {
+fn final_reads_that_differ_in_an_unacknowledged_value_are_invalid() {
     let keeps_one_silently = |node: &mut Node| match node.body["message"] == 2 {
         true => node.state["2"] = 2.into(),
         false => forward_broadcast(node),
     };
     let items =
         [1, 2].map(|value| request_at(value, 0, json!({"type": "broadcast", "message": value}))).into();
-    assert_warning(
+    assert_invalid(
         &run_plan(&new_test(Name::Broadcast, 2), &Plan { items, end: 5 * MS }, keeps_one_silently),
         "divergence",
     );
@@ -299,6 +301,8 @@ fn counters_end_with_the_sum() {
     assert_valid(&check(Name::GCounter, |values| deltas(values).sum::<i64>().into()));
     assert_valid(&check(Name::PnCounter, |values| deltas(values).sum::<i64>().into()));
     assert_invalid(&check(Name::GCounter, |values| values.len().into()), "wrong sum");
+    let starts_below_zero = |values: Vec<Value>| deltas(values).reduce(|a, b| a + b).unwrap_or(-1).into();
+    assert_invalid(&check(Name::GCounter, starts_below_zero), "impossible read");
     assert_invalid(
         &check(Name::PnCounter, |values| deltas(values).map(i64::abs).sum::<i64>().into()),
         "wrong sum",
@@ -373,6 +377,17 @@ fn only_a_write_with_an_unknown_outcome_may_take_effect() {
     );
 }
 
+#[test]
+fn a_cas_must_not_fail_if_the_value_matches() {
+    let result = run_random_plan(&new_test(Name::LinKv, 1), |node| {
+        if node.kind() == "cas" && node.increment("cas").is_multiple_of(2) {
+            return node.reply_error(error_code::PRECONDITION_FAILED);
+        }
+        proxy("lin-kv")(node);
+    });
+    assert_invalid(&result, "not linearizable");
+}
+
 /// Runs a transaction on the node's own state. Each operation is `[kind, key, value]`, and a read fills in
 /// its value.
 fn transact(node: &mut Node) -> Value {
@@ -430,19 +445,27 @@ fn transactions_satisfy_the_chosen_model() {
 }
 
 #[test]
-fn a_missing_register_may_read_as_zero_and_as_nothing_else() {
-    let with_default = |default: u64| {
-        run_random_plan(&new_test(Name::TxnRwRegister, 1), move |node| {
-            let mut reply = transact(node);
-            list_mut(&mut reply["txn"])
-                .iter_mut()
-                .filter(|it| it[2].is_null())
-                .for_each(|it| it[2] = default.into());
-            node.reply(reply);
-        })
-    };
-    assert_warning(&with_default(0), "zero for null");
-    assert_invalid(&with_default(99), "not strict-serializable");
+fn a_missing_register_does_not_read_as_zero() {
+    let result = run_random_plan(&new_test(Name::TxnRwRegister, 1), |node| {
+        let mut reply = transact(node);
+        for read in list_mut(&mut reply["txn"]).iter_mut().filter(|it| it[2].is_null()) {
+            read[2] = 0.into();
+        }
+        node.reply(reply);
+    });
+    assert_invalid(&result, "not strict-serializable");
+}
+
+#[test]
+fn a_second_read_must_not_show_an_aborted_write() {
+    let txn = |at, operations: Value| request_at(at, 0, json!({"type": "txn", "txn": operations}));
+    let items = vec![txn(0, json!([["w", 0, 1]])), txn(5, json!([["r", 0, null], ["r", 0, null]]))];
+    let test = transaction_test(Name::TxnRwRegister, "read-committed", 1);
+    let result = run_plan(&test, &Plan { items, end: 10 * MS }, |node| match node.increment("n") {
+        1 => node.reply_error(error_code::TXN_CONFLICT),
+        _ => node.reply(json!({"txn": [["r", 0, null], ["r", 0, 1]]})),
+    });
+    assert_invalid(&result, "not read-committed");
 }
 
 /// The weak models proscribe nothing that such a node does.
@@ -450,9 +473,8 @@ fn a_missing_register_may_read_as_zero_and_as_nothing_else() {
 fn a_database_that_stores_nothing_is_not_valid() {
     let test = transaction_test(Name::TxnRwRegister, "read-committed", 1);
     let result = run_random_plan(&test, |node| node.reply(json!({"txn": node.body["txn"]})));
-    assert_snapshot!(unknown_reasons(&result), @"no transaction read what another one wrote");
-    let warnings = &result.findings.doubts;
-    assert_eq!(warnings[0].kind, "own write unseen");
+    assert_invalid(&result, "own write unseen");
+    assert!(result.findings.unknown[0].starts_with("no transaction read what another one wrote"));
 }
 
 #[test]

@@ -102,6 +102,7 @@ fn unsupported<T>(what: &str) -> TraceResult<T> {
 pub(super) fn available() -> Result<(), String> {
     let launch = Launch {
         command: launcher::probe(),
+        folder: None,
         environment: Vec::new(),
         seed: 0,
         stderr: None,

@@ -18,6 +18,7 @@ fn ms(ms: u64) -> Duration {
 fn launch(script: &str) -> Launch {
     Launch {
         command: vec!["sh".into(), "-c".into(), script.into()],
+        folder: None,
         environment: Vec::new(),
         seed: 1,
         stderr: None,

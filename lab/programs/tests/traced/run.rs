@@ -8,6 +8,7 @@ use synod_lab_programs::{Launch, Program, Stopped, traced};
 pub(crate) fn script(text: &str) -> Launch {
     Launch {
         command: ["sh", "-c", text].map(Into::into).into(),
+        folder: None,
         environment: vec![("ME".into(), env::current_exe().unwrap().to_str().unwrap().into())],
         seed: 1,
         stderr: None,

@@ -2,17 +2,11 @@
 //!
 //! `check` first indexes the requests by log. From the replies, it then reconstructs the message at each
 //! offset. Finally it checks each poll against those logs, and looks for messages that no poll returned.
-use std::{
-    collections::{BTreeMap, HashMap},
-    time::Duration,
-};
+use std::collections::{BTreeMap, HashMap};
 
 use serde_json::{Map, Value};
 
 use crate::{Call, Findings, Outcome, finding_kind, workloads::integer};
-
-/// A commit has this long to reach the other nodes, because the workload has no rule of recency.
-const COMMIT_PROPAGATION_TIME: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 struct Log {
@@ -20,7 +14,7 @@ struct Log {
     entries: BTreeMap<i64, Entry>,
     /// The sends, by the text of their message.
     sends: HashMap<String, Sent>,
-    /// The calls that committed an offset, with that offset.
+    /// The calls that may have committed an offset, with that offset.
     commits: Vec<(usize, i64)>,
     /// The last of the final polls of this log, and whether it succeeded and found no more messages.
     last_final_poll: usize,
@@ -62,7 +56,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
             for key in call.request["offsets"].as_object().into_iter().flat_map(Map::keys) {
                 logs.entry(key.clone()).or_default().last_final_poll = index;
             }
-        } else if call.kind() == "commit_offsets" {
+        } else if call.kind() == "commit_offsets" && !matches!(call.outcome, Outcome::Failed(_)) {
             for (key, offset) in call.request["offsets"].as_object().into_iter().flatten() {
                 logs.entry(key.clone()).or_default().commits.push((index, integer(offset).unwrap_or(0)));
             }
@@ -131,11 +125,14 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
         }
     }
     if let Some(key) = undrained_key.filter(|_| calls.iter().any(|call| call.is_final)) {
-        findings.unknown.push(format!("the final polls failed before the end of log {key}"));
+        findings
+            .unknown
+            .push(format!("the final polls failed before the end of log {key}; see the nodes' logs"));
     }
     if !entries().any(|(_, (_, entry))| entry.is_polled) {
-        findings.unknown.push("no poll returned a message".into());
+        findings.unknown.push("no poll returned a message, so more requests are needed".into());
     }
+    check_final_lists(calls, findings);
 }
 
 /// Names what the checker understands in a reply, and Maelstrom's schemas do not allow.
@@ -227,10 +224,7 @@ fn check_poll(PolledLog { call, key, from, offsets }: &PolledLog, log: &Log, fin
     }
 }
 
-/// Warns if a reply to `list_committed_offsets` has an offset that is too high or too low.
-///
-/// Maelstrom does not look at committed offsets. A consumer that starts from one that is too high would miss
-/// messages, and one that starts too low would process them twice.
+/// Reports a listed offset that is too high. A consumer that starts from it would miss messages.
 fn check_committed(
     call: usize,
     offsets: &Value,
@@ -248,41 +242,62 @@ fn check_committed(
         // A node may name the next offset to read, and 0 for a log without a commit.
         if offset > begun.map(|(_, offset)| offset.saturating_add(1)).max().unwrap_or(0) {
             let text = || format!("no client had committed offset {offset} of log {key}");
-            findings.warn(finding_kind::OFFSET_NEVER_COMMITTED, &[call], &text);
+            findings.violate(finding_kind::OFFSET_NEVER_COMMITTED, &[call], &text);
         }
     }
-    let list_call = &calls[call];
-    for key in list_call.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
-        let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
-        let begun = &commits[..commits.partition_point(|(commit, _)| calls[*commit].began < list_call.ended)];
-        // A commit must be visible at its own node as soon as it has ended, and at the others
-        // `COMMIT_PROPAGATION_TIME` later.
-        let must_be_visible = |commit: &Call| {
-            commit.ended + COMMIT_PROPAGATION_TIME * u32::from(commit.node != list_call.node)
-                < list_call.began
-        };
-        let visible_commit = begun
-            .iter()
-            .rfind(|(commit, _)| calls[*commit].outcome == Outcome::Ok && must_be_visible(&calls[*commit]));
-        let Some(&(visible_commit, _)) = visible_commit else { continue };
-        // A node may keep the latest commit instead of the highest, so any that can have come later excuses a
-        // lower offset.
-        let may_be_later =
-            |commit: &Call| commit.outcome == Outcome::Unknown || commit.ended >= calls[visible_commit].began;
-        let lowest_allowed = begun
-            .iter()
-            .filter(|(commit, _)| may_be_later(&calls[*commit]))
-            .map(|(_, offset)| *offset)
-            .min()
-            .unwrap_or(0);
-        if integer(&offsets[key]).unwrap_or(0) < lowest_allowed {
-            let text = || {
-                format!(
-                    "offset {lowest_allowed} of log {key} was committed, and the list has {}",
-                    offsets[key]
-                )
-            };
-            findings.warn(finding_kind::LOST_COMMIT, &[visible_commit, call], &text);
+}
+
+/// Returns for each log its last acknowledged commit, and the least offset that a node may list in the end.
+pub(super) fn lasting_commits(calls: &[Call]) -> BTreeMap<&str, (usize, i64)> {
+    let mut commits = Vec::new();
+    for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.kind() == "commit_offsets") {
+        for (key, offset) in call.request["offsets"].as_object().into_iter().flatten() {
+            commits.push((index, call, key.as_str(), integer(offset).unwrap_or(0)));
         }
+    }
+
+    let acknowledged = commits.iter().filter(|(_, call, ..)| call.outcome == Outcome::Ok);
+    let mut lasting: BTreeMap<_, _> =
+        acknowledged.map(|&(index, _, key, offset)| (key, (index, offset))).collect();
+    // A node may keep the latest commit instead of the highest, so any that can have come later excuses a
+    // lower offset.
+    for (_, call, key, offset) in commits {
+        if let Some((last, least)) = lasting.get_mut(key)
+            && (call.outcome == Outcome::Unknown
+                || call.outcome == Outcome::Ok && call.ended >= calls[*last].began)
+        {
+            *least = offset.min(*least);
+        }
+    }
+    lasting
+}
+
+/// Reports a commit that the final lists lack. The workload has no rule of recency, so earlier lists may be
+/// stale.
+fn check_final_lists(calls: &[Call], findings: &mut Findings) {
+    let mut listed = HashMap::new();
+    for (index, call) in calls.iter().enumerate() {
+        if call.is_final && call.is_ok("list_committed_offsets") {
+            let body = call.body();
+            for key in call.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+                listed.insert(key, (index, integer(&body["offsets"][key]).unwrap_or(0)));
+            }
+        }
+    }
+
+    let mut is_unlisted = false;
+    for (key, (commit, least)) in lasting_commits(calls) {
+        match listed.get(key) {
+            Some(&(list, offset)) if offset < least => {
+                let text =
+                    || format!("offset {least} of log {key} was committed, and the final list has less");
+                findings.violate(finding_kind::LOST_COMMIT, &[commit, list], &text);
+            }
+            Some(_) => {}
+            None => is_unlisted = true,
+        }
+    }
+    if is_unlisted {
+        findings.unknown.push("a final `list_committed_offsets` failed; see the nodes' logs".into());
     }
 }

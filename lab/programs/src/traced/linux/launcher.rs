@@ -95,6 +95,9 @@ pub(super) fn spawn(launch: &Launch, [stdin, stdout, stderr]: [Stdio; 3]) -> io:
     let mut launcher = Command::new(THIS_EXECUTABLE);
     launcher.arg(AS_LAUNCHER).arg(process::id().to_string()).args(&launch.command);
     set_environment(&mut launcher, launch);
+    if let Some(folder) = &launch.folder {
+        launcher.current_dir(folder);
+    }
     let mut group = Group::spawn(launcher.stdin(stdin).stdout(stdout).stderr(stderr), launch.step_timeout)?;
     let options = Options::PTRACE_O_EXITKILL
         | Options::PTRACE_O_TRACESECCOMP
