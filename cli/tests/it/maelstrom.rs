@@ -105,11 +105,10 @@ fn files_outlast_a_kill_but_not_a_test() {
         r#"case $line in *'"msg_id":1,'*) [ -z "$(ls)" ] || exit;; esac; {ANSWER_INIT}
         while receive; do echo >>ids; reply "\"generate_ok\",\"id\":$(wc -l <ids)"; done"#
     );
-    for mode in available_modes().into_iter().filter(|mode| *mode == "--mode virtual") {
+    if available_modes().contains(&"--mode virtual") {
         let options =
-            format!("{mode} --test-count 2 --time-limit 9 --rate 2 --nemesis kill --nemesis-interval 1");
-        test_node_script("files", &format!("{options} --concurrency 9"), &script)
-            .assert_output(EXIT_VALID, &["seed 2"]);
+            "--test-count 2 --time-limit 9 --rate 2 --concurrency 9 --nemesis kill --nemesis-interval 1";
+        test_node_script("files", options, &script).assert_output(EXIT_VALID, &["seed 2"]);
     }
 }
 

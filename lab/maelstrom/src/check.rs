@@ -45,6 +45,8 @@ pub struct Checked {
     pub steps: usize,
     /// The reason for a verdict other than [`Verdict::Valid`], with that verdict.
     pub problem: Option<(Verdict, String)>,
+    /// The property that the clients' history violates.
+    pub violated: Option<String>,
     /// The events of a shortest path to the problem, one sentence each.
     pub path: Vec<String>,
     /// The sentences about the recovery and the last reads, if the problem showed only there.
@@ -58,18 +60,9 @@ impl Checked {
     pub fn verdict(&self) -> Verdict {
         self.problem.as_ref().map_or(Verdict::Valid, |(verdict, _)| *verdict)
     }
-}
 
-/// The result of a model check, with the facts that [`Checked`] has no field for.
-pub(crate) struct CheckReport {
-    pub(crate) checked: Checked,
-    /// The property that the clients' history violates.
-    pub(crate) violated: Option<String>,
-}
-
-impl CheckReport {
-    fn not_run(problem: (Verdict, String)) -> CheckReport {
-        CheckReport { checked: Checked { problem: Some(problem), ..Checked::default() }, violated: None }
+    fn not_run(problem: (Verdict, String)) -> Checked {
+        Checked { problem: Some(problem), ..Checked::default() }
     }
 }
 
@@ -77,18 +70,9 @@ impl Test {
     /// Model-checks the test's program. Its stderr is appended to `log`. `progress` gets the counts now and
     /// then.
     pub fn check(&self, bounds: Bounds, log: Option<&Path>, progress: &(dyn Fn(Counts) + Sync)) -> Checked {
-        self.check_report(bounds, log, progress).checked
-    }
-
-    pub(crate) fn check_report(
-        &self,
-        bounds: Bounds,
-        log: Option<&Path>,
-        progress: &(dyn Fn(Counts) + Sync),
-    ) -> CheckReport {
         let folder = match self.working_folder() {
             Ok(folder) => folder,
-            Err(error) => return CheckReport::not_run((Verdict::Broken, error.to_string())),
+            Err(error) => return Checked::not_run((Verdict::Broken, error.to_string())),
         };
         let launch = Launch {
             command: self.command.clone(),
@@ -104,7 +88,7 @@ impl Test {
             let mut session = Session::start(&Launch { stderr, ..launch.clone() })?;
             Ok(Box::new(move |message: &str, extra: &str| session.exchange(message, extra)) as Exchange)
         };
-        self.search(bounds, &start, progress).unwrap_or_else(CheckReport::not_run)
+        self.search(bounds, &start, progress).unwrap_or_else(Checked::not_run)
     }
 
     /// Model-checks the program that `start` starts. `start` returns a function that sends the process one
@@ -116,7 +100,7 @@ impl Test {
         start: &dyn Fn(bool) -> Result<Exchange, Stopped>,
         progress: &(dyn Fn(Counts) + Sync),
     ) -> Checked {
-        self.search(bounds, start, progress).unwrap_or_else(CheckReport::not_run).checked
+        self.search(bounds, start, progress).unwrap_or_else(Checked::not_run)
     }
 
     fn search(
@@ -124,7 +108,7 @@ impl Test {
         Bounds { budget, most_states }: Bounds,
         start: &dyn Fn(bool) -> Result<Exchange, Stopped>,
         progress: &(dyn Fn(Counts) + Sync),
-    ) -> Result<CheckReport, (Verdict, String)> {
+    ) -> Result<Checked, (Verdict, String)> {
         let start = |is_first| {
             start(is_first).map_err(|why| (Verdict::Broken, format!("{} {why}", self.command[0].display())))
         };
@@ -178,7 +162,7 @@ impl Test {
                           what comes out of a hash table";
             checked.problem =
                 Some((Verdict::Unknown, format!("the program is not deterministic: {difference}. {remedy}")));
-            return Ok(CheckReport { checked, violated: None });
+            return Ok(checked);
         }
         checked.warnings = clients.warnings.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
         if let Some(counterexample) = &result.counterexample {
@@ -209,6 +193,6 @@ impl Test {
         };
         let violation =
             clients.violations.into_iter().find(|(message, _)| Some(message.as_str()) == property);
-        Ok(CheckReport { checked, violated: violation.map(|(_, property)| property) })
+        Ok(Checked { violated: violation.map(|(_, property)| property), ..checked })
     }
 }

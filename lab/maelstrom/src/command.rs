@@ -11,8 +11,7 @@ use std::{
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
-pub use self::options::ProgramArgs;
-use self::options::TestArgs;
+use self::options::{ProgramArgs, TestArgs};
 use crate::{Plan, Test, Timing, Verdict, files};
 use synod_cli_shell::terminal::Escaping;
 
@@ -55,17 +54,10 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         .bin_name(program)
         .no_binary_name(true)
         .max_term_width(synod_cli_shell::help_width());
-    let parsed = command
-        .try_get_matches_from(&words)
-        .and_then(|matches| MaelstromArgs::from_arg_matches(&matches).map(|args| (args.command, matches)));
-    let result = match parsed {
-        Ok((Command::Test(args), matches)) => {
-            // `--consistency-models` is parsed again from its raw text, because clap's field keeps only part
-            // of each model.
-            let args = args.with_models(&matches);
-            run_tests(&args, &|overrides| rerun_command(program, &words, overrides))
-        }
-        Ok((Command::Check(args), _)) => check::run(args),
+    let parsed = command.try_get_matches_from(&words).and_then(|it| MaelstromArgs::from_arg_matches(&it));
+    let result = match parsed.map(|args| args.command) {
+        Ok(Command::Test(args)) => run_tests(&args, &|overrides| rerun_command(program, &words, overrides)),
+        Ok(Command::Check(args)) => check::run(args),
         Err(error) => {
             let _ = error.print();
             return if error.use_stderr() { EXIT_USAGE } else { 0 };

@@ -7,15 +7,15 @@ mod counter;
 mod keys;
 mod kafka;
 mod lin_kv;
-pub(crate) mod models;
+mod models;
 mod txn;
 
 use std::{rc::Rc, time::Duration};
 
 use clap::ValueEnum;
 use serde_json::Value;
-use synod_linearizability::transactions::Model;
 
+pub use self::models::ModelBounds;
 use crate::{Call, Findings, Random, Test};
 
 /// Draws one operation after another.
@@ -133,12 +133,12 @@ pub struct Options {
     /// The maximum number of operations in a transaction.
     pub max_txn_length: usize,
     /// The consistency models, such as serializability, that transactions must satisfy.
-    pub models: Vec<Model>,
+    pub models: Vec<ModelBounds>,
 }
 
 impl Default for Options {
     fn default() -> Options {
-        let models = vec![Model::STRICT_SERIALIZABLE];
+        let models = vec!["strict-serializable".parse().expect("the checker has this model")];
         Options { key_count: None, max_writes_per_key: 16, max_txn_length: 4, models }
     }
 }
@@ -146,13 +146,6 @@ impl Default for Options {
 impl Name {
     /// Returns the workload.
     pub fn with(self, options: Options) -> Rc<dyn Workload> {
-        let models = options.models.iter().map(models::ModelBounds::exactly).collect();
-        self.with_models(options, models)
-    }
-
-    /// Also accepts consistency models that Synod does not implement. `ModelBounds` gives each a stronger
-    /// model, and a weaker one if there is any.
-    pub(crate) fn with_models(self, options: Options, models: Vec<models::ModelBounds>) -> Rc<dyn Workload> {
         match self {
             Name::Echo => Rc::new(echo::Echo),
             Name::UniqueIds => Rc::new(unique_ids::UniqueIds),
@@ -162,8 +155,8 @@ impl Name {
             Name::PnCounter => Rc::new(counter::Counter { min_delta: -5 }),
             Name::Kafka => Rc::new(kafka::Kafka(options)),
             Name::LinKv => Rc::new(lin_kv::LinKv(options)),
-            Name::TxnRwRegister => Rc::new(txn::Txn { has_lists: false, options, models }),
-            Name::TxnListAppend => Rc::new(txn::Txn { has_lists: true, options, models }),
+            Name::TxnRwRegister => Rc::new(txn::Txn { has_lists: false, options }),
+            Name::TxnListAppend => Rc::new(txn::Txn { has_lists: true, options }),
         }
     }
 }

@@ -12,7 +12,7 @@ use synod_protocol::verdicts::{self, Verdicts};
 use super::{Error, ProgramArgs};
 use crate::{
     Test, Verdict,
-    check::{Bounds, Budget, CheckReport, Checked},
+    check::{Bounds, Budget, Checked},
     files,
 };
 
@@ -79,7 +79,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     if args.program.nodes.is_empty() {
         args.program.node_count.get_or_insert(3);
     }
-    let mut test = args.program.test().map_err(Error::Usage)?;
+    let mut test = args.program.test("").map_err(Error::Usage)?;
     let workload = test.workload.name();
     let nodes = test.nodes.len();
     if nodes > MAX_NODES {
@@ -100,16 +100,15 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
         }
     };
     let bounds = Bounds { budget, most_states: args.max_states };
-    let CheckReport { checked, violated } =
-        test.check_report(bounds, Some(&log), &|counts| progress(&format!("{} states", counts.unique)));
+    let checked = test.check(bounds, Some(&log), &|counts| progress(&format!("{} states", counts.unique)));
     progress("");
 
     let verdict = checked.verdict();
-    let properties = properties(&test, &checked, violated);
+    let properties = properties(&test, &checked);
     let has_program_failed = verdict == Verdict::Broken;
     let log = if has_program_failed { files::last_lines(&log) } else { Vec::new() };
     if args.json {
-        let Checked { counts, steps, problem, path, ending, warnings } = checked;
+        let Checked { counts, steps, problem, path, ending, warnings, .. } = checked;
         let result = json!({
             "workload": workload,
             "verdict": verdict.name(),
@@ -138,9 +137,9 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     Ok(verdict)
 }
 
-/// Returns a verdict for each of the workload's properties. `violated` names the violated one, if the search
-/// knows it. A search ends at its first problem, which leaves the other properties unchecked.
-fn properties(test: &Test, checked: &Checked, violated: Option<String>) -> Verdicts {
+/// Returns a verdict for each of the workload's properties. A search ends at its first problem, which leaves
+/// the other properties unchecked.
+fn properties(test: &Test, checked: &Checked) -> Verdicts {
     let Some((verdict, why)) = &checked.problem else {
         return test.all_properties(&verdicts::Verdict::Holds);
     };
@@ -150,12 +149,12 @@ fn properties(test: &Test, checked: &Checked, violated: Option<String>) -> Verdi
     }
     let mut all =
         test.all_properties(&verdicts::Verdict::NotChecked("the search ended at a violation".to_owned()));
-    let property = violated.unwrap_or_else(|| test.property_of(why));
+    let property = checked.violated.clone().unwrap_or_else(|| test.property_of(why));
     all.set(&property, verdicts::Verdict::Violated(why.to_owned()));
     all
 }
 
-fn print(Checked { counts, steps, problem, path, ending, warnings }: &Checked, log: &[String]) {
+fn print(Checked { counts, steps, problem, path, ending, warnings, .. }: &Checked, log: &[String]) {
     if *steps > 0 {
         let states = counts.unique;
         // The initial state counts as generated, although no transition leads to it.

@@ -7,12 +7,11 @@ use std::{
     time::Duration,
 };
 
-use clap::{ArgMatches, Args};
-use synod_linearizability::transactions::Model;
+use clap::Args;
 
 use crate::{
     Latency, Mode, Nemesis, Services, Test, Timing, Topology,
-    workloads::{Name, Options, models::ModelBounds},
+    workloads::{ModelBounds, Name, Options},
 };
 
 const MAX_NODES: usize = 200;
@@ -41,67 +40,62 @@ failed.";
 
 /// The program, and the cluster that it runs in.
 #[derive(Debug, Args)]
-pub struct ProgramArgs {
+pub(super) struct ProgramArgs {
     /// The requests that clients make, and what is checked
     #[arg(short, long, value_name = "NAME", default_value = "lin-kv")]
-    pub workload: Name,
+    workload: Name,
 
     /// The program that each node runs
     #[arg(long, value_name = "FILE")]
-    pub bin: PathBuf,
+    bin: PathBuf,
 
     /// Arguments for the program; put `--` before them if one begins with a dash
     #[arg(value_name = "ARGUMENT")]
-    pub arguments: Vec<OsString>,
+    arguments: Vec<OsString>,
 
     /// The number of nodes, named n0, n1, …; overrides their names [default: five, named n1 to n5]
     #[arg(long, value_name = "N")]
-    pub node_count: Option<usize>,
+    pub(super) node_count: Option<usize>,
 
     /// The names of the nodes
     #[arg(long, short = 'n', visible_alias = "node", value_name = "LIST", value_delimiter = ',')]
-    pub nodes: Vec<String>,
+    pub(super) nodes: Vec<String>,
 
     /// The neighbours that the broadcast workload suggests
     #[arg(long, value_name = "SHAPE", default_value = "grid")]
-    pub topology: Topology,
+    topology: Topology,
 
     /// The consistency models that transactions must satisfy
-    #[arg(long, value_name = "LIST", default_value = "strict-serializable", value_delimiter = ',', value_parser = model)]
-    pub consistency_models: Vec<Model>,
+    #[arg(long, value_name = "LIST", default_value = "strict-serializable", value_delimiter = ',')]
+    consistency_models: Vec<ModelBounds>,
 
     /// The number of keys that are in use at a time [default: 10; for lin-kv, one for every 2n clients]
     #[arg(long, value_name = "N")]
-    pub key_count: Option<usize>,
+    key_count: Option<usize>,
 
     /// The maximum number of operations in a transaction
     #[arg(long, value_name = "N", default_value_t = 4)]
-    pub max_txn_length: usize,
+    max_txn_length: usize,
 
     /// The number of writes after which a key of a transaction, or a log, is replaced by a new one
     #[arg(long, value_name = "N", default_value_t = 16)]
-    pub max_writes_per_key: u64,
+    max_writes_per_key: u64,
 
     /// Count warnings about the form of replies as violations
     #[arg(long)]
-    pub strict: bool,
+    strict: bool,
 
     /// The real time that a node may spend on one input, in virtual time
     #[arg(long, value_name = "SECONDS", default_value_t = 10.0)]
-    pub step_timeout: f64,
+    step_timeout: f64,
 }
 
 /// The options of `synod maelstrom test`.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP, args_override_self = true, allow_negative_numbers = true)]
-#[command(mut_arg("consistency_models", |arg| arg.value_parser(|name: &str| ModelBounds::named(name).map(|it| it.stronger))))]
 pub(super) struct TestArgs {
     #[command(flatten)]
     program: ProgramArgs,
-
-    /// The models of `--consistency-models`, with those that the checker does not have.
-    #[arg(skip)]
-    models: Vec<ModelBounds>,
 
     /// A file with the name of a node on each line
     #[arg(long, value_name = "FILE")]
@@ -206,13 +200,6 @@ fn seconds(option: &str, value: f64, min: f64) -> Result<Duration, String> {
     check_range(option, value, min..=86_400.0).map(Duration::from_secs_f64)
 }
 
-/// Parses a consistency model that the checker implements exactly, because [`ProgramArgs`] cannot hold
-/// another. `ModelBounds` brackets any other model of Elle between a weaker and a stronger one.
-fn model(name: &str) -> Result<Model, String> {
-    let ModelBounds { weaker, stronger, .. } = ModelBounds::named(name)?;
-    weaker.filter(|it| *it == stronger).ok_or_else(|| format!("only `test` takes this model; try {stronger}"))
-}
-
 fn availability(text: &str) -> Result<f64, String> {
     let fraction = if text == "total" { Some(1.0) } else { text.parse().ok() };
     fraction
@@ -248,16 +235,9 @@ fn absolute_path(word: &OsStr) -> Option<OsString> {
 }
 
 impl ProgramArgs {
-    /// Returns a test of this program and cluster, with defaults for all else.
-    ///
-    /// # Errors
-    /// Fails if an option is out of its range.
-    pub fn test(&self) -> Result<Test, String> {
-        self.test_with("", self.consistency_models.iter().map(ModelBounds::exactly).collect())
-    }
-
-    /// Builds the test. `nodes_file` is the content of `--nodes-file`, which is empty without that option.
-    fn test_with(&self, nodes_file: &str, models: Vec<ModelBounds>) -> Result<Test, String> {
+    /// Returns a test of this program and cluster, with defaults for all else. `nodes_file` is the content of
+    /// `--nodes-file`, which is empty without that option.
+    pub(super) fn test(&self, nodes_file: &str) -> Result<Test, String> {
         let names = nodes_file.split_whitespace().chain(self.nodes.iter().map(|name| name.trim()));
         let names: Vec<String> = names.filter(|_| self.node_count.is_none()).map(str::to_owned).collect();
         let count = self.node_count.unwrap_or(if names.is_empty() { 5 } else { names.len() });
@@ -271,7 +251,7 @@ impl ProgramArgs {
             max_txn_length: self.max_txn_length,
             models: self.consistency_models.clone(),
         };
-        let workload = self.workload.with_models(options, models);
+        let workload = self.workload.with(options);
         // A bare name is a file in this folder if there is one, as for Maelstrom, and is looked up in PATH
         // otherwise.
         let program =
@@ -308,14 +288,6 @@ impl ProgramArgs {
 }
 
 impl TestArgs {
-    /// Parses `--consistency-models` again from its raw text, because the field in `ProgramArgs` keeps only
-    /// the stronger bound of each model.
-    pub(super) fn with_models(self, matches: &ArgMatches) -> TestArgs {
-        let names = matches.subcommand().and_then(|(_, test)| test.get_raw("consistency_models"));
-        let models = names.into_iter().flatten().filter_map(|name| ModelBounds::named(name.to_str()?).ok());
-        TestArgs { models: models.collect(), ..self }
-    }
-
     pub(super) fn test(&self) -> Result<Test, String> {
         let names =
             self.nodes_file.as_ref().map_or(Ok(String::new()), |path| {
@@ -330,7 +302,7 @@ impl TestArgs {
                     }
                 }
             })?;
-        let mut test = self.program.test_with(&names, self.models.clone())?;
+        let mut test = self.program.test(&names)?;
         test.timing = self.timing.unwrap_or(Timing::Seeded);
         test.waits_for_init = true;
         let (count, each) =

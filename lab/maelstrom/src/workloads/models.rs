@@ -3,6 +3,8 @@
 //! Maelstrom takes these names from Elle, Jepsen's transaction checker, and those with `PL-` are Adya's.
 //! Synod brackets each model that it does not implement between two that it does. For example, `read-atomic`
 //! is violated if read committed is, and holds if snapshot isolation does.
+use std::str::FromStr;
+
 use synod_linearizability::transactions::Model;
 
 /// Each row has Elle's names, a weaker model that they imply (or none), and a stronger model that implies
@@ -26,20 +28,17 @@ const WEAKER_THAN_STRICT_SERIALIZABLE: &str = "1SR session-serializable lineariz
 
 /// A model that is violated if `weaker` is, and holds if `stronger` does. Otherwise it is not checked.
 #[derive(Clone, Debug)]
-pub(crate) struct ModelBounds {
+pub struct ModelBounds {
     pub(crate) name: String,
     pub(crate) weaker: Option<Model>,
     pub(crate) stronger: Model,
 }
 
-impl ModelBounds {
-    /// Returns the bounds of a model that Synod implements.
-    pub(crate) fn exactly(model: &Model) -> ModelBounds {
-        ModelBounds { name: model.name(), weaker: Some(*model), stronger: *model }
-    }
+impl FromStr for ModelBounds {
+    type Err = String;
 
     /// Parses a model's name, which may be Synod's or Elle's.
-    pub(crate) fn named(name: &str) -> Result<ModelBounds, String> {
+    fn from_str(name: &str) -> Result<ModelBounds, String> {
         let name = name.trim();
         // Elle also has names such as `strong-session-PL-2`, whose prefix carries over to both bounds.
         let (prefix, level) = name.split_at(name.find("PL-").unwrap_or(0));

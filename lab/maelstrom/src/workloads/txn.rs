@@ -23,7 +23,6 @@ const VALUE: usize = 2;
 pub(super) struct Txn {
     pub(super) has_lists: bool,
     pub(super) options: Options,
-    pub(super) models: Vec<ModelBounds>,
 }
 
 impl Workload for Txn {
@@ -32,7 +31,7 @@ impl Workload for Txn {
     }
 
     fn properties(&self) -> Vec<String> {
-        self.models.iter().map(|model| model.name.clone()).collect()
+        self.options.models.iter().map(|model| model.name.clone()).collect()
     }
 
     fn requests(&self, _: &Test) -> Requests {
@@ -94,11 +93,11 @@ impl Workload for Txn {
         let report = check_within(&history, &search_limits());
         // The checker may lack the requested model itself. That model is violated if a weaker one is, and
         // holds if a stronger one does.
-        for ModelBounds { name: model, weaker, stronger } in &self.models {
+        for ModelBounds { name: model, weaker, stronger } in &self.options.models {
             let weaker_violation = weaker.map(|it| report.verdict(it)).filter(Verdict::is_violated);
             let is_weaker_violated = weaker_violation.is_some();
             match weaker_violation.unwrap_or_else(|| report.verdict(*stronger)) {
-                Verdict::Violated(_) if !is_weaker_violated => findings.unknown.push(format!(
+                Verdict::Violated(_) if !is_weaker_violated => findings.give_up(format!(
                     "{model} is not checked: Synod knows that it holds only if {stronger} does, which is violated; name another model"
                 )),
                 Verdict::Violated(kinds) => {

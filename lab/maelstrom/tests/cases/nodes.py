@@ -62,7 +62,7 @@ def kafka(body: Body) -> Body | None:
             send("n0", {"type": "fetch"})
         return {"msgs": {key: list(enumerate(state.get(key, [])))[at:] for key, at in body["offsets"].items()}}
     elif kind == "commit_offsets":
-        commits.update({} if VARIANT == "forgets" else body["offsets"])
+        commits.update(body["offsets"])
         return {}
     else:
         return {"offsets": commits or (None if VARIANT == "null" else {})}
