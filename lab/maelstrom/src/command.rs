@@ -11,8 +11,7 @@ use std::{
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
-pub use self::options::ProgramArgs;
-use self::options::TestArgs;
+use self::options::{ProgramArgs, TestArgs};
 use crate::{Plan, Test, Timing, Verdict, files};
 use synod_cli_shell::terminal::Escaping;
 
@@ -55,17 +54,10 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         .bin_name(program)
         .no_binary_name(true)
         .max_term_width(synod_cli_shell::help_width());
-    let parsed = command
-        .try_get_matches_from(&words)
-        .and_then(|matches| MaelstromArgs::from_arg_matches(&matches).map(|args| (args.command, matches)));
-    let result = match parsed {
-        Ok((Command::Test(args), matches)) => {
-            // `--consistency-models` is parsed again from its raw text, because clap's field keeps only part
-            // of each model.
-            let args = args.with_models(&matches);
-            run_tests(&args, &|overrides| rerun_command(program, &words, overrides))
-        }
-        Ok((Command::Check(args), _)) => check::run(args),
+    let parsed = command.try_get_matches_from(&words).and_then(|it| MaelstromArgs::from_arg_matches(&it));
+    let result = match parsed.map(|args| args.command) {
+        Ok(Command::Test(args)) => run_tests(&args, &|overrides| rerun_command(program, &words, overrides)),
+        Ok(Command::Check(args)) => check::run(args),
         Err(error) => {
             let _ = error.print();
             return if error.use_stderr() { EXIT_USAGE } else { 0 };
@@ -135,6 +127,7 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
         }
     };
     let mut worst = Verdict::Valid;
+    let mut unknown_seeds = Vec::new();
     for nth in 0..args.test_count {
         test.seed = args.seed.wrapping_add(nth);
         let plan = match &args.replay {
@@ -142,10 +135,15 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
             None => Plan::draw(&test),
         };
         let folder = output_folder(args, &test);
+        test.scratch = Some(folder.clone());
         let report = test.investigate(&plan, Some(&folder), &progress);
         progress("");
         let report = report.map_err(|error| Error::Environment(error.to_string()))?;
-        let json = report.json(&test);
+        if report.first.verdict != Verdict::Valid {
+            worst = report.first.verdict;
+        }
+        let mut json = report.json(&test);
+        json["verdict_so_far"] = worst.name().into();
         files::create(&folder, files::RESULTS, &|out| writeln!(out, "{json:#}"))
             .map_err(|error| Error::Environment(error.to_string()))?;
         if args.log_stderr {
@@ -172,9 +170,16 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
         // ends the series.
         match report.first.verdict {
             Verdict::Valid => {}
-            Verdict::Unknown if report.first.run.broken.is_none() => worst = Verdict::Unknown,
-            verdict => return Ok(verdict),
+            Verdict::Unknown if report.first.run.broken.is_none() => {
+                unknown_seeds.push(test.seed.to_string());
+            }
+            _ => return Ok(worst),
         }
+    }
+
+    // The last test may be valid although the series is not.
+    if worst == Verdict::Unknown && args.test_count > 1 && !args.json {
+        let _ = writeln!(stdout(), "\n? unknown: these seeds have no verdict: {}", unknown_seeds.join(", "));
     }
     Ok(worst)
 }
