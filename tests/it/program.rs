@@ -200,9 +200,9 @@ fn a_counterexample_that_was_harmed_is_refused() {
     error: after: line 14 follows the end marker; remove it
     ");
     // An edited file is replayed with --edited.
-    let (text, _) = synod(&dir, "replay edited --edited", 3);
+    let (text, _) = synod(&dir, "replay edited --edited", 0);
     assert_snapshot!(text.lines().next().expect("it has the recorded verdict"), @"  when this was written: Two terms violated: n1 leads a third one");
-    assert!(text.lines().last().is_some_and(|line| line.starts_with("? not reproduced: ")), "{text}");
+    assert_snapshot!(lines_labelled(&text, "nothing"), @"nothing is violated any more");
     // A size that no cluster has is refused.
     let nodes =
         replay_text.split_once("\"nodes\":").and_then(|(_, rest)| rest.split_once(',')).expect("a header").0;

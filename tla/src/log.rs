@@ -21,7 +21,7 @@ use std::{
 use thiserror::Error;
 
 use crate::{
-    Module, PropertyVerdict, Status, TlaError, pluscal,
+    Module, PropertyVerdict, Status, TlaError,
     translate::{Purpose, SpecError, translate, with_a_deep_stack},
 };
 
@@ -117,7 +117,7 @@ type NamedLog<'a> = (String, Box<dyn Read + Send + 'a>);
 
 fn validate(module: &Module, logs: Vec<NamedLog<'_>>, options: &LogOptions) -> Result<LogReport, LogError> {
     with_a_deep_stack(&module.tla, || {
-        let warnings = pluscal::warnings(&module.tla)?;
+        let warnings = module.check_sources()?;
         let model = translate(&module.tla, &module.cfg, Purpose::Log { keeps_source_text: false })?;
         let mut report = verdict::validate_lines(module, &model, logs, options)?;
         report.warnings.extend(warnings);

@@ -1,8 +1,8 @@
 //! `synod replay`: plays a counterexample again, up to any of its steps.
 //!
 //! The replay is printed as a diagram with one row for each step. If the file has a `recording` (hashes of
-//! its steps), it shows the first step at which this program's code differs. A replay passes only if it is
-//! the run of its file, and that run violates nothing.
+//! its steps), it shows the first step at which this program's code differs. A replay that violates nothing
+//! passes if it is the run of its file, or if changed code no longer has the violation after the same actions.
 use std::{io::ErrorKind, path::PathBuf};
 
 use clap::Args;
@@ -11,7 +11,7 @@ use synod_cli_shell::terminal::Escaping;
 use synod_lab_core::{
     Counterexample,
     counterexample::{
-        MAX_ROWS,
+        MAX_ROWS, Schedule,
         recording::Difference,
         replay::{Replayed, Until},
     },
@@ -86,13 +86,13 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         return Err(usage(format!("--state {}: the nodes are 1 to {}", node.0, found.places())));
     }
 
-    let differs = recording.and_then(|recording| recording.difference(subject, &found));
+    let differs = recording.as_ref().and_then(|recording| recording.difference(subject, &found));
+    let is_same_code = recording.is_some() && differs.is_none();
     let replayed = (subject.replay)(&found, Until { row: until, state }).map_err(Failure::usage)?;
-    let verdict = verdict(&found, &replayed, differs);
+    let verdict = verdict(&found, &replayed, differs, is_same_code);
     let exit = Exit::from(&verdict);
     let reason = if let Verdict::NotChecked(reason) = &verdict { Some(reason) } else { None };
-    // Other code has a violation too, which is the verdict wherever the two runs differ.
-    if let (Some(differs), Verdict::Violated(_)) = (&differs, &verdict) {
+    if let (Some(differs), None) = (&differs, reason) {
         eprintln!("warning: {differs}");
     }
 
@@ -167,6 +167,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         Verdict::Violated(text) => println!("{text}"),
         Verdict::NotChecked(reason) => println!("? {reason}"),
         _ if replayed.stopped => println!("  stopped after step {steps}; nothing is violated yet"),
+        _ if found.is_violated() => println!("  nothing is violated any more"),
         _ => println!("  nothing is violated"),
     }
 
@@ -179,9 +180,14 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-fn verdict(found: &Counterexample, replayed: &Replayed, differs: Option<Difference>) -> Verdict {
+fn verdict(found: &Counterexample, replayed: &Replayed, differs: Option<Difference>, is_same_code: bool) -> Verdict {
     if let Some(violation) = &replayed.violation {
         return Verdict::Violated(format!("{BAD}✗ {}{BAD:#}: {}", violation.property, violation.message()));
+    }
+
+    // Each action that can still happen was tried. A timed run is simulated again, and may be any other run.
+    if found.is_violated() && !is_same_code && matches!(found.course, Schedule::Actions(_)) {
+        return Verdict::Holds;
     }
 
     let why = if let Some(differs) = differs {

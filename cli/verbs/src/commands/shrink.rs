@@ -113,7 +113,8 @@ fn of_counterexample(entry: &Entry, file: &Path, edited: bool) -> Result<Option<
         Schedule::Actions(_) => (subject.shrink_actions)(&found),
         Schedule::Timed(config) => investigate(subject, config, &found.node),
     };
-    if shrunk.is_none() && found.is_violated() {
+    // A timed run is simulated again, and may be any other run.
+    if shrunk.is_none() && found.is_violated() && matches!(found.course, Schedule::Timed(_)) {
         return Err(Failure::inconclusive(anyhow::anyhow!(
             "{}: not reproduced: the recorded run violated {}, and this program's does not; sweep again",
             file.display(),
