@@ -29,27 +29,31 @@ services:
   certs:
     image: synod
     build: {context: .., dockerfile: deploy/Dockerfile}
-    command: [certs]
+    # Only this service has ca.key. Each of the others gets a volume with its own key.
+    entrypoint:
+      - sh
+      - -ec
+      - synod certs; cd /certs; for it in n1 n2 n3 client; do cp ca.pem $$it.pem $$it.key /for/$$it; done
     configs: *config
-    volumes: ["certs:/certs"]
+    volumes: ["certs:/certs", "n1-certs:/for/n1", "n2-certs:/for/n2", "n3-certs:/for/n3", "client-certs:/for/client"]
   n1:
     <<: *synod
     command: [node, raft, --id=1, --otlp]
-    volumes: ["certs:/certs:ro", "n1:/data"]
+    volumes: ["n1-certs:/certs:ro", "n1:/data"]
   n2:
     <<: *synod
     command: [node, raft, --id=2, --otlp]
-    volumes: ["certs:/certs:ro", "n2:/data"]
+    volumes: ["n2-certs:/certs:ro", "n2:/data"]
   n3:
     <<: *synod
     command: [node, raft, --id=3, --otlp]
-    volumes: ["certs:/certs:ro", "n3:/data"]
+    volumes: ["n3-certs:/certs:ro", "n3:/data"]
   client:
     <<: *synod
     profiles: [client]
     depends_on: []
     healthcheck: {disable: true}
-    volumes: ["certs:/certs:ro"]
+    volumes: ["client-certs:/certs:ro"]
   jaeger:
     image: jaegertracing/jaeger:2.12.0
     ports: ["127.0.0.1:16686:16686"]
@@ -73,4 +77,4 @@ services:
 configs:
   cluster: {file: cluster.toml}
 
-volumes: {certs: {}, n1: {}, n2: {}, n3: {}}
+volumes: {certs: {}, n1: {}, n2: {}, n3: {}, n1-certs: {}, n2-certs: {}, n3-certs: {}, client-certs: {}}

@@ -81,13 +81,32 @@ spec:
           volumeMounts:
             # A mount with `subPath` would never get the changes of its ConfigMap.
             - {name: config, mountPath: /etc/synod, readOnly: true}
-            - {name: certs, mountPath: /etc/synod/certs, readOnly: true}
+            - {name: certs, mountPath: /etc/synod/certs, subPathExpr: n$(NODE), readOnly: true}
             - {name: data, mountPath: /data}
       volumes:
         - name: config
           configMap: {name: synod}
         - name: certs
-          secret: {secretName: synod, defaultMode: 288}
+          secret:
+            secretName: synod
+            defaultMode: 288
+            # A pod mounts only the folder of its node, whose certificate also serves `kubectl exec`.
+            items:
+              - {key: ca.pem, path: n1/ca.pem}
+              - {key: n1.pem, path: n1/n1.pem}
+              - {key: n1.key, path: n1/n1.key}
+              - {key: n1.pem, path: n1/client.pem}
+              - {key: n1.key, path: n1/client.key}
+              - {key: ca.pem, path: n2/ca.pem}
+              - {key: n2.pem, path: n2/n2.pem}
+              - {key: n2.key, path: n2/n2.key}
+              - {key: n2.pem, path: n2/client.pem}
+              - {key: n2.key, path: n2/client.key}
+              - {key: ca.pem, path: n3/ca.pem}
+              - {key: n3.pem, path: n3/n3.pem}
+              - {key: n3.key, path: n3/n3.key}
+              - {key: n3.pem, path: n3/client.pem}
+              - {key: n3.key, path: n3/client.key}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
