@@ -34,6 +34,8 @@ impl Files {
 
     /// Creates the next log or table.
     pub(crate) fn create(&mut self, kind: &str) -> Result<(u64, NamedFile)> {
+        // A folder that has taken this one's place may have a file of that name.
+        self.check_in_place()?;
         self.last_number += 1;
         Ok((self.last_number, self.open(&name(self.last_number, kind))?))
     }
@@ -67,6 +69,10 @@ impl Files {
 
     pub(crate) fn sync(&self) -> Result<()> {
         self.folder.sync().map_err(self.error(""))
+    }
+
+    pub(crate) fn check_in_place(&self) -> Result<()> {
+        self.folder.check_in_place().map_err(self.error(""))
     }
 
     fn error(&self, name: &str) -> impl FnOnce(io::Error) -> Error {

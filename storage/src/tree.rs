@@ -129,9 +129,12 @@ impl Tree {
     /// Makes all earlier writes durable, with an fsync of the log.
     ///
     /// # Errors
-    /// The disk has failed. The tree then refuses all further writes.
+    /// The disk has failed, or the folder was deleted or replaced. The tree then refuses all further writes.
     pub fn sync(&mut self) -> Result<(), Error> {
-        self.change(|tree| tree.wal.sync())
+        self.change(|tree| {
+            tree.wal.sync()?;
+            tree.files.check_in_place()
+        })
     }
 
     /// Returns the value of a key.

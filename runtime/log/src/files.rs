@@ -34,6 +34,10 @@ pub trait Folder: Send + Sync {
     fn remove(&self, name: &str) -> io::Result<()>;
     /// Makes all earlier changes of names durable, but not the files' contents.
     fn sync(&self) -> io::Result<()>;
+    /// Fails if the folder was deleted, moved or replaced. Writes to its open files would still succeed.
+    fn check_in_place(&self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// A real folder, which this process holds an exclusive lock on.
@@ -113,6 +117,36 @@ impl Folder for OsFolder {
     fn sync(&self) -> io::Result<()> {
         sync_folder(&self.path)
     }
+
+    fn check_in_place(&self) -> io::Result<()> {
+        if is_same_file(&self.path.join("lock"), &self.lock)? {
+            return Ok(());
+        }
+        Err(io::Error::other("the folder was deleted or replaced while it was open"))
+    }
+}
+
+/// Says whether the path still leads to this open file.
+///
+/// # Errors
+/// The file system cannot be read.
+#[doc(hidden)]
+pub fn is_same_file(path: &Path, file: &fs::File) -> io::Result<bool> {
+    match fs::metadata(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+        named => Ok(inode(&named?) == inode(&file.metadata()?)),
+    }
+}
+
+#[cfg(unix)]
+fn inode(file: &fs::Metadata) -> (u64, u64) {
+    use std::os::unix::fs::MetadataExt;
+    (file.dev(), file.ino())
+}
+
+#[cfg(not(unix))]
+fn inode(file: &fs::Metadata) -> Option<std::time::SystemTime> {
+    file.created().ok()
 }
 
 /// Remembers the I/O errors of a file. Recovery reports every failure as damage, and an I/O error must not be

@@ -11,7 +11,7 @@ pub mod frame;
 pub mod segment;
 
 mod files;
-pub use files::{File, Folder, OsFolder};
+pub use files::{File, Folder, OsFolder, is_same_file};
 mod forgetful;
 pub use forgetful::Forgetful;
 

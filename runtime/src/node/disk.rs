@@ -9,7 +9,7 @@ use std::{
 };
 
 use synod_runtime_driver::EncodeParts;
-use synod_runtime_log::{Log, LogError};
+use synod_runtime_log::{Log, LogError, is_same_file};
 use tokio::sync::{mpsc::UnboundedSender, oneshot};
 use tracing::{debug_span, field::Empty};
 
@@ -160,14 +160,14 @@ impl FolderCheck {
     fn check(&mut self) -> Result<(), LogError> {
         let source = match self.files_exist() {
             Ok(true) => return Ok(()),
-            Err(error) if error.kind() != io::ErrorKind::NotFound => error,
-            _ => io::Error::other("its files were removed or replaced while the node ran"),
+            Ok(false) => io::Error::other("its files were removed or replaced while the node ran"),
+            Err(error) => error,
         };
         Err(LogError::Disk { path: self.data.clone(), source })
     }
 
     fn files_exist(&mut self) -> io::Result<bool> {
-        if inode(&fs::metadata(self.data.join(IDENTITY))?) != inode(&self.identity.metadata()?) {
+        if !is_same_file(&self.data.join(IDENTITY), &self.identity)? {
             return Ok(false);
         }
         if self.last_listed_at.elapsed() < POLL_INTERVAL {
@@ -178,17 +178,6 @@ impl FolderCheck {
         let Ok(entries) = fs::read_dir(&self.data) else { return Ok(true) };
         Ok(entries.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with("log-")))
     }
-}
-
-#[cfg(unix)]
-fn inode(file: &fs::Metadata) -> (u64, u64) {
-    use std::os::unix::fs::MetadataExt;
-    (file.dev(), file.ino())
-}
-
-#[cfg(not(unix))]
-fn inode(file: &fs::Metadata) -> Option<std::time::SystemTime> {
-    file.created().ok()
 }
 
 fn run_writer(

@@ -134,3 +134,24 @@ fn a_table_in_the_place_of_another_is_noticed() -> Result<(), Error> {
     assert_snapshot!(portable(&error.to_string()), @"simulated/000005.table, offset 0: a block is damaged; restore the folder from a backup");
     Ok(())
 }
+
+#[test]
+#[cfg(unix)]
+fn nothing_is_called_durable_in_a_folder_that_was_deleted_or_replaced() -> Result<(), Error> {
+    for is_replaced in [false, true] {
+        for make_durable in [Tree::sync, Tree::flush] {
+            let path = crate::support::scratch("deleted");
+            let mut tree = Tree::open(&path, tiny())?;
+            std::fs::remove_dir_all(&path).expect("it is there");
+            if is_replaced {
+                Tree::open(&path, tiny())?;
+            }
+
+            tree.put("a", "lost")?;
+            let error = make_durable(&mut tree).expect_err("the folder is gone");
+            assert!(error.to_string().contains("deleted or replaced"), "{error}");
+            assert!(matches!(tree.put("b", "lost"), Err(Error::Failed)));
+        }
+    }
+    Ok(())
+}
