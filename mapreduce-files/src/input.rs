@@ -6,7 +6,7 @@
 use std::{
     collections::{HashMap, HashSet},
     fs,
-    io::ErrorKind,
+    io::{self, ErrorKind},
     path::{Path, PathBuf},
 };
 
@@ -57,8 +57,8 @@ fn refuse_repeats(files: &[InputFile]) -> Result<(), Error> {
     let mut names = HashMap::new();
     for InputFile { path, .. } in files {
         if !is_stdin(path)
-            && let Ok(target) = fs::canonicalize(path)
-            && let Some(earlier) = names.insert(target, path)
+            && let Ok(id) = FileId::of_path(path)
+            && let Some(earlier) = names.insert(id, path)
         {
             let alias =
                 if earlier == path { String::new() } else { format!(", also as {}", earlier.display()) };
@@ -69,6 +69,36 @@ fn refuse_repeats(files: &[InputFile]) -> Result<(), Error> {
         }
     }
     Ok(())
+}
+
+/// All names of one file have the same id. Only Unix tells which names are hard links.
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum FileId {
+    CanonicalPath(PathBuf),
+    #[cfg(unix)]
+    Inode(u64, u64),
+}
+
+impl FileId {
+    fn of_path(path: &Path) -> io::Result<FileId> {
+        Ok(FileId::new(fs::canonicalize(path)?, &fs::metadata(path)?))
+    }
+
+    #[cfg(unix)]
+    fn new(canonical: PathBuf, metadata: &fs::Metadata) -> FileId {
+        use std::os::unix::fs::MetadataExt;
+        // Some file systems without hard links give several files one number.
+        if metadata.nlink() > 1 {
+            FileId::Inode(metadata.dev(), metadata.ino())
+        } else {
+            FileId::CanonicalPath(canonical)
+        }
+    }
+
+    #[cfg(not(unix))]
+    fn new(canonical: PathBuf, _: &fs::Metadata) -> FileId {
+        FileId::CanonicalPath(canonical)
+    }
 }
 
 pub(crate) fn is_stdin(path: &Path) -> bool {
@@ -82,9 +112,9 @@ fn neither_file_nor_folder(path: &Path) -> Error {
 /// The contents of an input folder.
 #[derive(Default)]
 struct Folder {
-    files: Vec<InputFile>,
-    /// The links to files, each with its index in `files` and its target.
-    links: Vec<(usize, PathBuf)>,
+    files: Vec<(InputFile, FileId)>,
+    /// The index in `files` of the name under which each file is read. A symbolic link yields to any other name.
+    chosen: HashMap<FileId, usize>,
     /// The canonical paths of the listed folders, so that a link to an ancestor causes no endless loop.
     listed: HashSet<PathBuf>,
 }
@@ -93,24 +123,19 @@ impl Folder {
     fn list(input: &Path, listing: &mut Listing) -> Result<(), Error> {
         let mut folder = Folder::default();
         folder.add(input, listing)?;
-        let Folder { files, links, listed } = folder;
-        let mut targets = HashSet::new();
-        let mut twice = HashSet::new();
-        for (index, target) in links {
-            let is_listed =
-                target.parent().is_some_and(|folder| listed.contains(folder)) && !is_hidden(&target);
-            if is_listed || !targets.insert(target) {
-                twice.insert(index);
+        for (index, (file, id)) in folder.files.into_iter().enumerate() {
+            if folder.chosen[&id] == index {
+                listing.files.push(file);
+            } else {
+                listing.duplicates += 1;
             }
         }
-        listing.duplicates += twice.len() as u64;
-        let once = files.into_iter().enumerate().filter(|(index, _)| !twice.contains(index));
-        listing.files.extend(once.map(|(_, file)| file));
         Ok(())
     }
 
     fn add(&mut self, folder: &Path, listing: &mut Listing) -> Result<(), Error> {
-        if !self.listed.insert(fs::canonicalize(folder).map_err(Error::file(folder))?) {
+        let canonical = fs::canonicalize(folder).map_err(Error::file(folder))?;
+        if !self.listed.insert(canonical.clone()) {
             listing.duplicates += 1;
             return Ok(());
         }
@@ -149,11 +174,15 @@ impl Folder {
             if metadata.is_dir() {
                 self.add(&path, listing)?;
             } else if metadata.is_file() {
+                let id;
                 if kind.is_symlink() {
-                    let target = fs::canonicalize(&path).map_err(Error::file(&path))?;
-                    self.links.push((self.files.len(), target));
+                    id = FileId::of_path(&path).map_err(Error::file(&path))?;
+                    self.chosen.entry(id.clone()).or_insert(self.files.len());
+                } else {
+                    id = FileId::new(canonical.join(entry.file_name()), &metadata);
+                    self.chosen.insert(id.clone(), self.files.len());
                 }
-                self.files.push(InputFile { path, length: metadata.len(), copy: None });
+                self.files.push((InputFile { path, length: metadata.len(), copy: None }, id));
             } else {
                 return Err(neither_file_nor_folder(&path));
             }

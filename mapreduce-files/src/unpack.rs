@@ -18,12 +18,13 @@ use std::{
 };
 
 use crate::{
+    carriage_returns::has_cr_endings,
     decoders::decoder,
     error::Error,
     formats::{HEAD, Packing, check_signature, check_text, not_text},
     input::is_stdin,
     job::Runner,
-    lines::{Ends, each_line},
+    lines::Ends,
     plan::InputFile,
 };
 
@@ -96,9 +97,8 @@ fn unpack_one(file: &mut InputFile, to: PathBuf, runner: &Runner, ends: Ends) ->
         file.copy = Some(to);
     }
 
-    if ends == Ends::Unix && !runner.allows_binary && has_cr_endings(file, &head, runner.options.memory / 2)?
-    {
-        let why = r"its lines end with a carriage return alone: `tr '\r' '\n' < FILE` converts it";
+    if ends == Ends::Unix && !runner.allows_binary && has_cr_endings(file, &head)? {
+        let why = r"it has lines that end with a carriage return alone: `tr '\r' '\n' < FILE` converts it";
         return Err(not_text(&file.path, why));
     }
     Ok(())
@@ -127,25 +127,6 @@ fn copy(
         copy.write_all(&chunk[..read]).map_err(Error::file(to))?;
         length += read as u64;
     }
-}
-
-/// Returns whether only carriage returns separate the first lines, which functions would take for one line.
-fn has_cr_endings(file: &InputFile, head: &[u8], longest_line: usize) -> Result<bool, Error> {
-    if head.trim_ascii_end().contains(&b'\n') {
-        return Ok(false);
-    }
-
-    let has_inner_cr = |text: &[u8]| text.trim_ascii_end().contains(&b'\r');
-    let mut is_found = has_inner_cr(head);
-    // The first line may be longer than the head.
-    if !is_found && head.len() == HEAD {
-        let inspect = |line: &[u8], _| {
-            is_found = has_inner_cr(line);
-            Ok(false)
-        };
-        each_line(file, (0, file.length), longest_line, Ends::Unix, |_, _| (), inspect)?;
-    }
-    Ok(is_found)
 }
 
 /// Refuses what is not text. `outer` is the format that `head` was unpacked from.

@@ -48,10 +48,11 @@ fn each_file_counts_once_whatever_links_lead_to_it() {
     {
         symlink(target, folder.path("in").join(link)).expect("it can be made");
     }
+    fs::hard_link(folder.path("in/b"), folder.path("in/g")).expect("it can be made");
     let options = folder.one_part("in");
     let report = run_job(&WordCount, &options).expect("it is counted");
     assert_eq!(parts(&options.out), [b"x\t1\ny\t1\nz\t1\n"]);
-    assert_eq!(report.finished.counters["duplicate_links"], 5);
+    assert_eq!(report.finished.counters["duplicate_links"], 6);
 }
 
 #[test]
@@ -60,6 +61,11 @@ fn a_file_that_is_repeated_or_missing_is_refused() {
     let inputs = vec![folder.path("in"), folder.write("in/a", "x\n")];
     let error = run_job(&WordCount, &Options { inputs, ..folder.options("in") }).expect_err("it is repeated");
     assert_snapshot!(redacted(&error.to_string()), @"[dir]/a: two inputs lead to this file, so its lines would count twice: leave one out");
+
+    fs::hard_link(folder.path("in/a"), folder.path("hard")).expect("it can be made");
+    let inputs = vec![folder.path("in"), folder.path("hard")];
+    let error = run_job(&WordCount, &Options { inputs, ..folder.options("in") }).expect_err("it is repeated");
+    assert!(error.to_string().contains("two inputs lead to this file, also as"), "{error}");
 
     symlink("gone", folder.path("in/b")).expect("it can be made");
     let error = run_job(&WordCount, &folder.options("in")).expect_err("it is missing");

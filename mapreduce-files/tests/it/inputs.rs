@@ -219,8 +219,8 @@ fn what_cannot_be_read_is_refused_by_name() {
     [dir]/noise.gz: it is binary data, and jobs read lines of text: convert it, or leave it out; --allow-binary reads its bytes as they are
     [dir]/tail.gz: its gzip data is truncated or damaged, after 0 bytes of text: invalid gzip header
     [dir]/deep: it is compressed more than 8 times: unpack it
-    [dir]/mac: its lines end with a carriage return alone: `tr '\r' '\n' < FILE` converts it; --allow-binary reads its bytes as they are
-    [dir]/mac.gz: its lines end with a carriage return alone: `tr '\r' '\n' < FILE` converts it; --allow-binary reads its bytes as they are
+    [dir]/mac: it has lines that end with a carriage return alone: `tr '\r' '\n' < FILE` converts it; --allow-binary reads its bytes as they are
+    [dir]/mac.gz: it has lines that end with a carriage return alone: `tr '\r' '\n' < FILE` converts it; --allow-binary reads its bytes as they are
     [dir]/mixed: byte 10003 is NUL, so it seems to have binary data; --allow-binary reads its bytes as they are
     ");
 }
@@ -234,4 +234,27 @@ fn binary_data_is_read_on_request() {
     runner.allows_binary = true;
     runner.run(&Sort, &mut |_| ()).expect("it is sorted");
     assert_eq!(parts(&folder.path("out")), [[&bytes[..], b"\n"].concat()]);
+}
+
+#[test]
+fn carriage_returns_are_refused_only_as_line_ends() {
+    let folder = Folder::new();
+    let (unix, mac, long) = ("u\n".repeat(3_000), "m\r".repeat(4_000), "a".repeat(5_000));
+    let texts = [
+        ("a\rb".to_owned(), true),
+        ("a\rb\rc\n".to_owned(), true),
+        ("header\na\rb\r".to_owned(), true),
+        (format!("header\n{mac}\n"), true),
+        (format!("{unix}a\rb\r"), true),
+        (format!("{mac}{unix}"), true),
+        ("a\rb\n".to_owned(), false),
+        ("a\nb\rc".to_owned(), false),
+        (format!("a\r{long}\nb\n"), false),
+        (format!("{long}\rb\nc\n"), false),
+        ("1,\"a\rb\rc\"\r\n".repeat(999), false),
+    ];
+    for (nth, (text, is_refused)) in texts.into_iter().enumerate() {
+        let options = options(&folder.write("text", text), folder.path(&format!("out-{nth}")));
+        assert_eq!(run_job(&WordCount, &options).is_err(), is_refused, "text {nth}");
+    }
 }
