@@ -76,15 +76,17 @@ pub fn take(
         )));
     }
     let temp = TempFolder::beside(path)?;
-    let (received, condensed) = (temp.0.join("received"), temp.0.join("backup"));
+    let condensed = temp.0.join("backup");
+    // The node's log has deleted values. Without a name, its copy ends with this process, even after a kill.
+    let received = unnamed_file(&temp.0.join("received")).map_err(Error::file(path))?;
     let id = crate::block_on::BlockingRuntime::new()?.block_on(receive(
         config,
         &(algorithm.read)(),
-        &received,
+        (&received, path),
         time_limit,
     ))?;
     let backup =
-        condense(&received, algorithm, settings, &temp.0.join("data"), &condensed).map_err(|error| {
+        condense(received, algorithm, settings, &temp.0.join("data"), &condensed).map_err(|error| {
             Error::Machine(format!("the backup from {id} failed verification, and is discarded: {error}"))
         })?;
 
@@ -92,8 +94,18 @@ pub fn take(
     replace(&condensed, path).map(|bytes| (id, bytes)).map_err(Error::file(path))
 }
 
-async fn receive(config: &Config, read: &str, path: &Path, time_limit: Duration) -> Result<NodeId, Error> {
-    let mut file = private_file().create_new(true).open(path).map_err(Error::file(path))?;
+fn unnamed_file(path: &Path) -> std::io::Result<File> {
+    let file = private_file().read(true).create_new(true).open(path)?;
+    fs::remove_file(path)?;
+    Ok(file)
+}
+
+async fn receive(
+    config: &Config,
+    read: &str,
+    (mut file, path): (&File, &Path),
+    time_limit: Duration,
+) -> Result<NodeId, Error> {
     let (id, mut pieces) = open_stream(config, read, time_limit).await?;
     let transfer_error = |why| Error::Machine(format!("the backup from {id} broke off: {why}; try again"));
     loop {
@@ -109,13 +121,13 @@ async fn receive(config: &Config, read: &str, path: &Path, time_limit: Duration)
 /// Writes a backup with only the present data, and reads it back. The received log also has deleted and
 /// overwritten values, and the outputs in its sessions.
 fn condense(
-    received: &Path,
+    received: File,
     algorithm: &Restorable,
     settings: &Json,
     folder: &Path,
     path: &Path,
 ) -> Result<Source, Error> {
-    let source = Source::open(received)?;
+    let source = Source::of_backup(received, Path::new("its log"))?;
     let (data, recency) = source.salvage((algorithm.salvage)())?;
 
     let Identity { cluster, algorithm: name, node, disk, .. } = source.identity;
@@ -234,7 +246,7 @@ impl TempFolder {
         Ok(TempFolder(path.into()))
     }
 
-    /// Removes the folders of killed commands, whose logs have deleted values. A command that still runs fails.
+    /// Removes the folders of killed commands. A command that still runs fails.
     fn remove_leftovers(target: &Path) {
         let folder = target.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let start = format!("{}.", target.file_name().unwrap_or_default().to_string_lossy());

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs::{self, File},
-    io::{self, BufRead, BufReader, Cursor, Read},
+    io::{self, BufRead, BufReader, Cursor, Read, Seek},
     ops::Range,
     path::Path,
 };
@@ -135,13 +135,10 @@ pub(super) struct VerifiedBackup {
 }
 
 /// Reads a whole backup. An error of the kind [`io::ErrorKind::InvalidData`] says what is wrong with it.
-pub(super) fn check(path: &Path) -> io::Result<VerifiedBackup> {
+pub(super) fn check(mut file: &File) -> io::Result<VerifiedBackup> {
     let invalid = |why: &str| io::Error::new(io::ErrorKind::InvalidData, why);
     let damaged = || invalid("the backup is damaged or cut short; take another copy of it");
-    if !is_backup(path) {
-        return Err(invalid("this is neither a file of `synod admin backup` nor a data folder"));
-    }
-    let file = File::open(path)?;
+    file.rewind()?;
     let content_bytes = file.metadata()?.len().saturating_sub(SHA256_OUTPUT_LEN as u64);
     let mut reader = BufReader::with_capacity(PIECE_BYTES as usize, file).take(content_bytes);
     let mut format_line = Vec::new();

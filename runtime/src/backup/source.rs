@@ -15,7 +15,7 @@ use synod_protocol::NodeId;
 use synod_runtime_driver::{Recency, Salvage, SalvagedData};
 use synod_runtime_log::{File, Folder, Identity, Log, LogError, Owner, Replay};
 
-use super::archive::{self, Manifest};
+use super::archive::{self, Manifest, VerifiedBackup};
 use crate::{Error, error::printable, node::lineage::Lineage};
 
 /// A backup whose checksum is right, or the data folder of a node that is down.
@@ -35,48 +35,52 @@ impl Source {
     /// The path is neither a backup nor a data folder, the backup is damaged, or the folder's node is
     /// running.
     pub fn open(path: &Path) -> Result<Source, Error> {
-        let refused = |why: &str| Error::Setup(format!("{}: {why}", path.display()));
-        let failed = |error: io::Error| match error.kind() {
-            io::ErrorKind::InvalidData | io::ErrorKind::NotFound => refused(&error.to_string()),
-            _ => Error::file(path)(error),
-        };
-        let slice = |path: PathBuf, extent| FileSlice { path: Some(path), extent };
-
-        let slices;
-        let mut taken = None;
-        let mut lock = None;
-        let mut manifest;
-        if fs::metadata(path).map_err(failed)?.is_dir() {
-            lock = fs::File::open(path.join("lock")).ok();
-            if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(fs::File::try_lock_shared) {
+        if !fs::metadata(path).map_err(failed(path))?.is_dir() {
+            if !archive::is_backup(path) {
                 return Err(refused(
-                    "this folder's node is running; stop it, or take a backup of its cluster",
+                    path,
+                    "this is neither a file of `synod admin backup` nor a data folder",
                 ));
             }
-            slices = whole_files(path).map_err(failed)?;
-            // A damaged lineage must not keep the last copy of the data from being read.
-            manifest = Manifest::new(Lineage::read(path).unwrap_or_default());
-        } else {
-            // A backup is one file. Verifying it also yields the byte range of each log file inside.
-            let checked = archive::check(path).map_err(failed)?;
-            taken = Some(UNIX_EPOCH + Duration::from_secs(checked.manifest.taken.min(u32::MAX.into())));
-            slices =
-                checked.files.into_iter().map(|(name, extent)| (name, slice(path.into(), extent))).collect();
-            manifest = checked.manifest;
+            return Source::of_backup(fs::File::open(path).map_err(failed(path))?, path);
         }
 
-        let missing = || refused("it has no file `identity`; name the data folder of one node, such as n3");
-        let identity = slices.get("identity").ok_or_else(missing)?.read(0..1 << 20).map_err(failed)?;
+        let lock = fs::File::open(path.join("lock")).ok();
+        if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(fs::File::try_lock_shared) {
+            return Err(refused(
+                path,
+                "this folder's node is running; stop it, or take a backup of its cluster",
+            ));
+        }
+        let slices = whole_files(path).map_err(failed(path))?;
+        // A damaged lineage must not keep the last copy of the data from being read.
+        let manifest = Manifest::new(Lineage::read(path).unwrap_or_default());
+        Ok(Source { _lock: lock, ..Source::new(path, slices, manifest)? })
+    }
+
+    /// Verifies a backup, which also yields the byte range of each log file inside. Errors name `path`.
+    pub(super) fn of_backup(file: fs::File, path: &Path) -> Result<Source, Error> {
+        let VerifiedBackup { manifest, files } = archive::check(&file).map_err(failed(path))?;
+        let taken = Some(UNIX_EPOCH + Duration::from_secs(manifest.taken.min(u32::MAX.into())));
+        let file = Arc::new(file);
+        let slices =
+            files.into_iter().map(|(name, extent)| (name, FileSlice::OfBackup(file.clone(), extent)));
+        Ok(Source { taken, ..Source::new(path, slices.collect(), manifest)? })
+    }
+
+    fn new(
+        path: &Path,
+        slices: BTreeMap<String, FileSlice>,
+        mut manifest: Manifest,
+    ) -> Result<Source, Error> {
+        let missing =
+            || refused(path, "it has no file `identity`; name the data folder of one node, such as n3");
+        let identity = slices.get("identity").ok_or_else(missing)?.read(0..1 << 20).map_err(failed(path))?;
         let identity: Identity = serde_json::from_slice(&identity)
-            .map_err(|error| refused(&format!("its file `identity` is damaged: {error}")))?;
+            .map_err(|error| refused(path, &format!("its file `identity` is damaged: {error}")))?;
         manifest.lineage.add(identity.node, identity.disk, identity.folder);
-        Ok(Source {
-            manifest,
-            identity,
-            taken,
-            files: Arc::new(ReadOnlyFolder { path: path.into(), slices }),
-            _lock: lock,
-        })
+        let files = Arc::new(ReadOnlyFolder { path: path.into(), slices });
+        Ok(Source { manifest, identity, taken: None, files, _lock: None })
     }
 
     /// Returns whether the log of a data folder is sound and has no record. The caller may hold the folder's
@@ -141,8 +145,19 @@ impl Source {
     }
 }
 
+fn refused(path: &Path, why: &str) -> Error {
+    Error::Setup(format!("{}: {why}", path.display()))
+}
+
+fn failed(path: &Path) -> impl Fn(io::Error) -> Error {
+    move |error| match error.kind() {
+        io::ErrorKind::InvalidData | io::ErrorKind::NotFound => refused(path, &error.to_string()),
+        _ => Error::file(path)(error),
+    }
+}
+
 fn whole_files(data: &Path) -> io::Result<BTreeMap<String, FileSlice>> {
-    let whole = |name: String| (name.clone(), FileSlice { path: Some(data.join(name)), extent: 0..u64::MAX });
+    let whole = |name: String| (name.clone(), FileSlice::Whole(data.join(name)));
     Ok(archive::log_files(data)?.into_iter().map(whole).collect())
 }
 
@@ -166,11 +181,13 @@ struct ReadOnlyFolder {
     slices: BTreeMap<String, FileSlice>,
 }
 
-/// A range of a file on the disk. Without a path it is empty.
+/// The place of one file of the log.
 #[derive(Clone, Default)]
-struct FileSlice {
-    path: Option<PathBuf>,
-    extent: Range<u64>,
+enum FileSlice {
+    #[default]
+    Empty,
+    Whole(PathBuf),
+    OfBackup(Arc<fs::File>, Range<u64>),
 }
 
 impl Folder for ReadOnlyFolder {
@@ -201,13 +218,16 @@ impl Folder for ReadOnlyFolder {
 
 impl File for FileSlice {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
-        let at = |offset: usize| self.extent.start.saturating_add(offset as u64).min(self.extent.end);
+        let (file, extent) = match self {
+            FileSlice::Empty => return Ok(Cow::default()),
+            FileSlice::Whole(path) => (Arc::new(fs::File::open(path)?), 0..u64::MAX),
+            FileSlice::OfBackup(file, extent) => (file.clone(), extent.clone()),
+        };
+
+        let at = |offset: usize| extent.start.saturating_add(offset as u64).min(extent.end);
         let mut bytes = Vec::new();
-        if let Some(path) = &self.path {
-            let mut file = fs::File::open(path)?;
-            file.seek(SeekFrom::Start(at(range.start)))?;
-            file.take(at(range.end).saturating_sub(at(range.start))).read_to_end(&mut bytes)?;
-        }
+        (&*file).seek(SeekFrom::Start(at(range.start)))?;
+        file.take(at(range.end).saturating_sub(at(range.start))).read_to_end(&mut bytes)?;
         Ok(bytes.into())
     }
 

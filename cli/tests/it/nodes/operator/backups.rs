@@ -177,6 +177,27 @@ fn nodes_that_began_with_other_data_refuse_each_other() {
 
 #[test]
 #[ignore = "slow"]
+fn a_cluster_that_started_from_old_copies_does_not_replace_a_newer_backup() {
+    let mut nodes = Nodes::new("newer-backup", "raft", 1, "");
+    nodes.start(&[1], "");
+    nodes.put("colour", "blue");
+    nodes.kill(&[1]);
+    copy(&nodes.path("n1"), &nodes.path("volume-1"));
+    nodes.start(&[1], "");
+    for colour in ["red", "green", "white"] {
+        nodes.put("colour", colour);
+    }
+    nodes.prints("admin backup nightly --timeout 90s");
+    let newer = fs::read(nodes.path("nightly")).expect("it is there");
+
+    nodes.mount(1);
+    nodes.start(&[1], "");
+    has(&nodes.fails("admin backup nightly --timeout 90s", 2), "has writes that the cluster lacks");
+    assert!(fs::read(nodes.path("nightly")).expect("it is there") == newer);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
     let mut nodes = Nodes::new("bad-backups", "raft", 1, "");
     nodes.write_edited_config("cluster.toml", "name =", "algorithm = \"raft\"\nname =");

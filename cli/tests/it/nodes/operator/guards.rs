@@ -16,18 +16,27 @@ impl Nodes {
 
 pub(super) fn deleted_values_are_erased(nodes: Nodes) {
     const CARD: &str = "4000-1234-5678";
-    let is_on_disk = |id: u16| {
-        let files = fs::read_dir(nodes.path(&format!("n{id}"))).expect("it is there").flatten();
+    let has_card = |folder: &str| {
+        let files = fs::read_dir(nodes.path(folder)).into_iter().flatten().flatten();
         let mut contents = files.filter_map(|file| fs::read(file.path()).ok());
         contents.any(|bytes| String::from_utf8_lossy(&bytes).contains(CARD))
     };
+    let is_on_disk = |id: u16| has_card(&format!("n{id}"));
     nodes.put("card", CARD);
     nodes.put("stock", CARD);
     until(|| "a node lacks the value".into(), || (1..=3).all(is_on_disk));
 
     nodes.call(&Operation::Delete { key: "card".into() });
     nodes.put("stock", "new");
-    nodes.prints("admin backup nightly --timeout 60s");
+    // The command may be killed at any moment, so none of its files may ever have the value.
+    let mut command = program(&nodes.folder, "admin backup nightly --timeout 60s").start();
+    while !command.has_ended() {
+        for entry in fs::read_dir(&nodes.folder).expect("it is there").flatten() {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            assert!(!name.starts_with("nightly") || !has_card(&name), "{name}");
+        }
+    }
+    assert!(command.output().status.success());
     let backup = fs::read(nodes.path("nightly")).expect("it is there");
     assert!(!String::from_utf8_lossy(&backup).contains(CARD));
 
