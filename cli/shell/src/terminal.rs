@@ -2,25 +2,46 @@
 use std::{
     borrow::Cow,
     fmt,
+    hash::{BuildHasher, RandomState},
     io::{self, Write},
+    sync::LazyLock,
 };
 
-/// These are the sequences of Synod's own styles: reset, bold, dim, red, green and yellow.
-const STYLES: [&str; 6] = ["\x1b[0m", "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[32m", "\x1b[33m"];
+/// Synod's own styles begin with this. Its number is random, so a user's text cannot imitate it. A terminal that
+/// gets the sequence without [`escape`] ignores the number.
+static STYLE_START: LazyLock<String> =
+    LazyLock::new(|| format!("\x1b[1{:09};0;", RandomState::new().hash_one(()) % 1_000_000_000));
+
+/// A style that [`escape`] lets pass in this process, given by its ANSI parameters. `{style}` begins it, and
+/// `{style:#}` ends it. The default style writes nothing.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Style(pub &'static str);
+
+impl fmt::Display for Style {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.0.is_empty() {
+            return Ok(());
+        }
+        let parameters = if out.alternate() { "0" } else { self.0 };
+        write!(out, "{}{parameters}m", *STYLE_START)
+    }
+}
 
 /// Says whether a character moves the cursor, begins a command, or reorders the text around it.
 pub fn is_control(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Writes each control character as `\u001b`, except tabs, line ends and Synod's styles. JSON keeps its meaning.
+/// Writes each control character as `\u001b`, except tabs, line ends and a [`Style`]. JSON keeps its meaning.
 pub fn escape(text: &str) -> Cow<'_, str> {
     let mut escaped = String::new();
     let mut done = 0;
     for (at, letter) in text.char_indices().filter(|(_, letter)| is_control(*letter)) {
-        let is_allowed =
-            ["\n", "\r\n", "\t"].iter().chain(&STYLES).any(|start| text[at..].starts_with(start));
-        if !is_allowed {
+        let rest = &text[at..];
+        if rest.starts_with(&*STYLE_START) {
+            escaped += &format!("{}\x1b[", &text[done..at]);
+            done = at + STYLE_START.len();
+        } else if !["\n", "\r\n", "\t"].iter().any(|allowed| rest.starts_with(allowed)) {
             escaped += &format!("{}\\u{:04x}", &text[done..at], u32::from(letter));
             done = at + letter.len_utf8();
         }
@@ -50,9 +71,10 @@ impl<W: Write> Write for Escaping<W> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn only_styles_and_line_ends_pass() {
-        let text = "\x1b[1mé\x1b[0m\t\r\n\x1b]0;a\x07\x1b[8m\r\u{9b}\u{202e}.";
-        let escaped = r"\u001b]0;a\u0007\u001b[8m\u000d\u009b\u202e.";
-        assert_eq!(super::escape(text), format!("\x1b[1mé\x1b[0m\t\r\n{escaped}"));
+    fn only_own_styles_and_line_ends_pass() {
+        let bold = super::Style("1");
+        let text = format!("{bold}é{bold:#}\t\r\n\x1b]0;a\x07\x1b[32m\r\u{9b}\u{202e}.");
+        let escaped = r"\u001b]0;a\u0007\u001b[32m\u000d\u009b\u202e.";
+        assert_eq!(super::escape(&text), format!("\x1b[1mé\x1b[0m\t\r\n{escaped}"));
     }
 }

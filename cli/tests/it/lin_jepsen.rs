@@ -166,6 +166,10 @@ fn transactions() {
 #[test]
 fn an_escape_sequence_in_a_history_is_printed_as_text() {
     let dir = folder("lin-escapes");
-    write_file(&dir, "csv", "client,op,key,value,start,end\n1,put,k,1,0,1\nweb\x1b]0;x\x07,get,k,2,2,3\n");
-    says(&dir, "lin csv", 1, r"web\u001b]0;x\u0007");
+    write_file(
+        &dir,
+        "csv",
+        "client,op,key,value,start,end\n1,put,k,1,0,1\nweb\x1b]0;x\x07\x1b[32m,get,k,2,2,3\n",
+    );
+    says(&dir, "lin csv", 1, r"web\u001b]0;x\u0007\u001b[32m");
 }

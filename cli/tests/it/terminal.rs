@@ -173,6 +173,18 @@ fn invalid_numbers_and_lists_get_a_remedy() {
     has(&stderr(&exits(&dir, "sweep raft --seeds 3", 0)), "seeds 0..3");
 }
 
+#[test]
+fn an_error_has_an_argument_as_text() {
+    let dir = folder("escaped-arguments");
+    for (line, text) in [
+        ("run raft --seed \x1b[32m", r"invalid value '\u001b[32m' for"),
+        ("run raft --seed \u{9b}", r"invalid value '\u009b' for"),
+        ("run raft --\x1b[32m", r"argument '--\u001b[32m' found"),
+    ] {
+        has(&stderr(&exits(&dir, line, 2)), text);
+    }
+}
+
 /// The error never suggests passing a flag as a value after `--`.
 #[test]
 fn a_flag_that_a_verb_does_not_have_leads_to_the_one_that_was_meant() {

@@ -17,7 +17,7 @@ use std::{
     process::ExitCode,
 };
 
-use clap::{Command, CommandFactory, FromArgMatches};
+use clap::{Command, CommandFactory, FromArgMatches, builder::Styles};
 use synod_lab_core::{
     Entry,
     commands::{program, started_as},
@@ -129,6 +129,9 @@ fn execute(arguments: Vec<OsString>, version: &'static str) -> Exit {
     };
 
     let mut command = command().version(version);
+    if has_control_argument() {
+        command = command.styles(Styles::plain());
+    }
     let parsed = command.try_get_matches_from_mut(arguments);
     let cli = match parsed.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
@@ -208,11 +211,16 @@ fn command() -> Command {
     })
 }
 
+/// A usage error quotes the argument, and clap escapes nothing. Such an error is escaped whole, and so must have
+/// no styles.
+fn has_control_argument() -> bool {
+    env::args_os().any(|word| word.to_string_lossy().contains(synod_cli_shell::terminal::is_control))
+}
+
 /// Prints the requested help, or the usage error.
 fn print_clap_message(parse_error: &clap::Error) -> Exit {
-    // A usage error quotes the argument, and clap escapes nothing.
-    if env::args_os().any(|word| word.to_string_lossy().contains('\x1b')) && parse_error.use_stderr() {
-        eprint!("{parse_error}");
+    if has_control_argument() && parse_error.use_stderr() {
+        eprint!("{}", parse_error.render().ansi());
         return Exit::Usage;
     }
 

@@ -1,16 +1,16 @@
 //! Shared colours and number formats for terminal output.
-use anstyle::{AnsiColor, Style};
+use synod_cli_shell::terminal::Style;
 
-/// The style of a passed check.
-pub const GOOD: Style = AnsiColor::Green.on_default();
-/// The style of a violation or an error.
-pub const BAD: Style = AnsiColor::Red.on_default().bold();
-/// The style of a check without a verdict.
-pub const UNSURE: Style = AnsiColor::Yellow.on_default();
+/// Green is the style of a passed check.
+pub const GOOD: Style = Style("32");
+/// Bold red is the style of a violation or an error.
+pub const BAD: Style = Style("1;31");
+/// Yellow is the style of a check without a verdict.
+pub const UNSURE: Style = Style("33");
 /// The style of secondary text.
-pub const DIM: Style = Style::new().dimmed();
+pub const DIM: Style = Style("2");
 /// The style of emphasised text.
-pub const BOLD: Style = Style::new().bold();
+pub const BOLD: Style = Style("1");
 
 /// Formats a number with its noun: `1 record`, `2 records`.
 pub fn count(number: u64, of: &str) -> String {

@@ -14,6 +14,7 @@ use std::{
 
 use anyhow::anyhow;
 use clap::Args;
+use synod_cli_shell::terminal::Escaping;
 use synod_lab_core::{
     Entry,
     commands::{program, shell_quote},
@@ -399,7 +400,7 @@ impl StatusTable {
 
         let news: String = self.news.drain(..).collect();
         // The nodes keep running if stdout is closed.
-        let print = |text: &str| drop(anstream::stdout().write_all(text.as_bytes()));
+        let print = |text: &str| drop(Escaping(anstream::stdout()).write_all(text.as_bytes()));
         let control = |codes: &str| drop(write!(stdout(), "{codes}").and_then(|()| stdout().flush()));
         if stdout().is_terminal() {
             // The cursor goes up over the old table, and all below it is erased. Rows must not wrap, or their

@@ -9,7 +9,7 @@ use std::{
     ops::Range,
 };
 
-use anstyle::Style;
+use synod_cli_shell::terminal::Style;
 use synod_protocol::NodeId;
 
 use super::{Row, Rows, STEP};
@@ -195,7 +195,7 @@ impl Rows {
         let row = &self.rows[index];
         let lane_width = self.lane_width();
         let room = WIDTH.saturating_sub(MARGIN + lane_width * self.is_up.len() + 1).max(MIN_TEXT_WIDTH);
-        let style = if row.is_failure { BAD } else { Style::new() };
+        let style = if row.is_failure { BAD } else { Style::default() };
 
         let number = format!("{:>3}", index + 1);
         let first_prefix = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane_width));
