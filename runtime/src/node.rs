@@ -29,6 +29,7 @@ use crate::{
     error::printable,
     markers::LISTENS_ON,
     metrics::Metric,
+    proto::Effect,
     tls::Tls,
 };
 
@@ -99,6 +100,10 @@ pub struct NodeOptions {
     pub algorithm: String,
     /// The algorithm's settings, for recordings and for the status.
     pub node_config: Json,
+    /// The settings that may change at a restart, but must be equal on all nodes, separated by spaces.
+    pub same_on_all_nodes: &'static str,
+    /// Reads a response of the algorithm, in JSON, for clients that lack its types.
+    pub effect_of: EffectOf,
     /// How often the node's disk was replaced, if its data is lost or damaged. A sound data folder is left
     /// alone.
     pub replaced_disk: Option<u64>,
@@ -116,6 +121,8 @@ pub struct NodeOptions {
     /// A node inside another program gets these from [`RunningNode::spawn`], and ignores signals.
     pub embedding: Option<EmbeddedChannels>,
 }
+
+type EffectOf = Arc<dyn Fn(&str) -> Effect + Send + Sync>;
 
 /// A node of some algorithm, before its log is read.
 pub type Booting = Box<dyn Unbooted>;
@@ -135,6 +142,7 @@ struct NodeInfo {
     id: NodeId,
     algorithm: String,
     node_config: Json,
+    effect_of: EffectOf,
     /// The members that the cluster began with, and the other settings that must not change.
     members: FirstMembers,
     boots: u64,
@@ -253,7 +261,8 @@ fn run(
     let cluster = config.name.clone();
     let algorithm = algorithm.clone();
     let data = &member.data;
-    let members = FirstMembers::new(config, &algorithm, node_config, unbooted.settings());
+    let members =
+        FirstMembers::new(config, &algorithm, node_config, unbooted.settings(), options.same_on_all_nodes);
     // The table remembers each peer's data folder, in order to refuse a peer that has lost its data.
     let peer_table = peer_table::PeerTable::read(data, &members)?;
     // This closure makes the handshake with the peers, in which they check the node's data folder.
@@ -347,6 +356,7 @@ fn run(
         id,
         algorithm,
         node_config,
+        effect_of: options.effect_of.clone(),
         members,
         boots,
         log_was_torn: was_torn,
@@ -379,7 +389,10 @@ fn run(
         &mut outputs,
     );
     if config.store_limit.is_some() && machine.report().is_none_or(|report| report.store_bytes.is_none()) {
-        crate::warn("`store_limit` has no effect, because this node does not report the size of a store");
+        return Err(Error::Setup(format!(
+            "`store_limit` would bound nothing, because {} does not report the size of a store: delete it from the config",
+            options.algorithm
+        )));
     }
 
     let (to_node, from_peers) = mpsc::channel(QUEUE_CAPACITY);

@@ -31,6 +31,8 @@ pub struct Real {
     pub unbooted: fn(&Json, Option<spans::Settings>) -> Box<dyn Unbooted>,
     /// Whether the nodes need keys to sign with.
     pub signs: bool,
+    /// See [`Simulated::SAME_ON_ALL_NODES`].
+    pub same_on_all_nodes: &'static str,
     /// Draws the `nth` request of a client from a seed.
     pub request: fn(u64, ClientId, u64) -> String,
     /// Converts a request that a user has typed to JSON. The error has examples.
@@ -39,6 +41,8 @@ pub struct Real {
     pub ends_session: fn(&str) -> bool,
     /// Says whether a response refuses its request.
     pub is_refusal: fn(&str) -> bool,
+    /// Says whether a response leaves open if its call has taken effect.
+    pub is_in_doubt: fn(&str) -> bool,
     /// Returns the name of the consistency guarantee.
     pub promise: fn() -> &'static str,
     /// Converts the calls of real clients into a history for the consistency checker.
@@ -68,10 +72,12 @@ impl Real {
             node_for_tests: |nodes| to_json(&A::config(nodes)).unwrap_or_default(),
             unbooted: unbooted::<A>,
             signs: A::SIGNS,
+            same_on_all_nodes: A::SAME_ON_ALL_NODES,
             request: request::<A>,
             typed: |text| Ok(serde_json::to_string(&A::parse_request(ClientId(1), text)?).unwrap_or_default()),
             ends_session: ends_session::<A>,
             is_refusal: |response| parse_json(response).is_ok_and(|response| A::is_refusal(&response)),
+            is_in_doubt: |response| parse_json(response).is_ok_and(|response| A::is_in_doubt(&response)),
             promise: || A::promise().name(),
             history: history::<A>,
         }

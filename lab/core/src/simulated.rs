@@ -63,7 +63,7 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// |---|---|
 /// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`reuse_response`](Self::reuse_response), [`load`](Self::load), [`random_workload`](Self::random_workload), [`ends_session`](Self::ends_session) |
 /// | Safety | [`properties`](Self::properties), [`confirmed_reads`](Self::confirmed_reads) |
-/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`is_refusal`](Self::is_refusal), [`pending_work`](Self::pending_work), [`disagreement`](Self::disagreement) |
+/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`is_refusal`](Self::is_refusal), [`is_in_doubt`](Self::is_in_doubt), [`pending_work`](Self::pending_work), [`disagreement`](Self::disagreement) |
 /// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`max_down`](Self::max_down), [`must_restart`](Self::must_restart), [`is_fault_target`](Self::is_fault_target), [`has_rejoined`](Self::has_rejoined) |
 /// | Byzantine faults | [`byzantine`](Self::byzantine), [`re_sign`](Self::re_sign), [`COMPOSE`](Self::COMPOSE) |
 /// | Node configuration | [`random_config`](Self::random_config), [`real_config`](Self::real_config), [`deployment`](Self::deployment), [`SAME_ON_ALL_NODES`](Self::SAME_ON_ALL_NODES), [`losing_disks`](Self::losing_disks), [`with_clock_drift`](Self::with_clock_drift) |
@@ -206,6 +206,12 @@ pub trait Simulated: Algorithm {
         !Self::takes_effect(response)
     }
 
+    /// Says whether some try of a call may have taken effect although this response reports a failure, so
+    /// that `synod call` exits with 3. By default that holds for a refusal that ends the session.
+    fn is_in_doubt(response: &ResponseOf<Self>) -> bool {
+        Self::is_refusal(response) && Self::ends_session(response)
+    }
+
     /// Describes a node's unfinished work, as text that follows its name: `has given the lock to n3`. After
     /// the faults and the requests end, every node must finish all such work.
     fn pending_work(node: &Self::Node) -> Option<String> {
@@ -326,7 +332,7 @@ pub trait Simulated: Algorithm {
     }
 
     /// Names the free settings that may change only while all nodes are stopped, separated by spaces. Sweeps
-    /// never let nodes differ in them.
+    /// never let nodes differ in them, and real nodes that do refuse each other.
     const SAME_ON_ALL_NODES: &'static str = "";
 
     /// Adapts the configuration to runs in which nodes lose their disks and rejoin ([`Fault::Wipe`]).

@@ -10,7 +10,7 @@ use tonic::{Response, Status};
 
 use super::{
     ATTEMPT_TIMEOUT, CallError, CallSpan, Connections, MAX_PROBE_TIMEOUT, Operation, Outcome, Purpose,
-    attempt_once,
+    attempt_once, operation::request_once,
 };
 use crate::{
     Config, Error,
@@ -67,6 +67,23 @@ impl Client {
         });
         span.end(&outcome);
         outcome
+    }
+
+    /// Makes an [`Operation::Call`], and also returns what the response says about its effect.
+    ///
+    /// # Errors
+    /// The call was refused, or not answered within `timeout`.
+    pub fn request(&mut self, json: &str, timeout: Duration) -> Result<proto::CallResponse, CallError> {
+        let (span, trace) = CallSpan::begin("call");
+        let response = self.runtime.block_on(async {
+            let deadline = Instant::now() + timeout;
+            let attempt = |channel, session| request_once(channel, Some(session), json.to_owned());
+            self.connections
+                .call_in_new_session(&trace, deadline, ATTEMPT_TIMEOUT, Purpose::Write, attempt)
+                .await
+        });
+        span.end(&response);
+        response
     }
 
     /// Reads one page of the keys that begin with `prefix`. For the next page, `after` is the last key of

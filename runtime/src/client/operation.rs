@@ -148,12 +148,15 @@ pub(super) async fn attempt_once(
             admin.cancel_members(proto::CancelMembersRequest { session }).await.map(done)
         }
         Operation::Transfer { to } => admin.transfer(proto::TransferRequest { to, session }).await.map(done),
-        Operation::Call(json) => {
-            let mut calls = CallsClient::new(channel).max_decoding_message_size(usize::MAX);
-            calls
-                .call(proto::CallRequest { json, session })
-                .await
-                .map(|it| Outcome::Json(it.into_inner().json))
-        }
+        Operation::Call(json) => request_once(channel, session, json).await.map(|it| Outcome::Json(it.json)),
     }
+}
+
+pub(super) async fn request_once(
+    channel: Channel,
+    session: Option<Session>,
+    json: String,
+) -> Result<proto::CallResponse, Status> {
+    let mut calls = CallsClient::new(channel).max_decoding_message_size(usize::MAX);
+    Ok(calls.call(proto::CallRequest { json, session }).await?.into_inner())
 }

@@ -44,7 +44,7 @@ pub(super) struct FirstMembers {
     declared: Settings,
     /// All settings of this boot.
     pub(super) settings: Json,
-    /// The fixed ones as text, with a digest in place of a long value.
+    /// The ones that peers must share, as text, with a digest in place of a long value.
     pub(super) fixed: BTreeMap<String, String>,
 }
 
@@ -94,6 +94,7 @@ impl FirstMembers {
         algorithm: &str,
         node_config: &Json,
         declared: Settings,
+        same_on_all_nodes: &'static str,
     ) -> FirstMembers {
         let format_setting = |name| Some(format!("{name} = {}", setting(node_config, name)?));
         let member_settings: Vec<_> = MEMBER_SETTINGS.into_iter().filter_map(format_setting).collect();
@@ -139,6 +140,7 @@ impl FirstMembers {
         };
         let fixed = declared
             .fixed()
+            .chain(same_on_all_nodes.split_whitespace())
             .filter_map(|name| Some((name.into(), digest_if_long(setting(node_config, name)?.to_string()))));
 
         FirstMembers {
@@ -246,7 +248,7 @@ mod tests {
 
     #[test]
     fn the_layout_of_groups_counts_among_the_first_members() {
-        let text = |settings| FirstMembers::new(&config(), "any", &settings, Default::default()).text;
+        let text = |settings| FirstMembers::new(&config(), "any", &settings, Default::default(), "").text;
         assert_eq!(text(json!({ "members": [1, 2, 3] })), "members = [1,2,3]");
         assert_eq!(
             text(json!({ "group_sizes": [3, 1, 1], "shards": 12, "joined": null })),
@@ -257,7 +259,7 @@ mod tests {
     #[test]
     fn a_change_of_a_setting_that_is_not_classified_is_refused() {
         let settings = json!({ "link": { "window": 1 }, "retry": { "secs": 1, "nanos": 0 }, "new": 1 });
-        let members = FirstMembers::new(&config(), "any", &settings, Default::default());
+        let members = FirstMembers::new(&config(), "any", &settings, Default::default(), "");
         let refusal = |stored| members.check_stored("n1", &stored).err().unwrap_or_default();
         assert_eq!(refusal(json!({ "link": { "window": 1 }, "gone": 1 })), "");
         assert!(refusal(json!({ "link": { "window": 2 } })).contains("`link.window = 2`"));

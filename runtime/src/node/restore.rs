@@ -63,7 +63,7 @@ pub fn restore(
     let salvaged = salvage()?;
     // Each folder is bound to the cluster's initial members, as a text such as `members = [1,2,3]`.
     let no_declared_settings = Default::default();
-    let first_members = FirstMembers::new(config, &old.algorithm, node_config, no_declared_settings).text;
+    let first_members = FirstMembers::new(config, &old.algorithm, node_config, no_declared_settings, "").text;
     let term = (salvaged.term / TERMS_PER_CLUSTER + 1).saturating_mul(TERMS_PER_CLUSTER);
 
     let mut marked = Vec::new();

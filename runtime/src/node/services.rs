@@ -460,12 +460,17 @@ impl Calls for Services {
     async fn call(&self, request: Request<proto::CallRequest>) -> RpcResult<proto::CallResponse> {
         let json = &request.get_ref().json;
         let path = "/synod.v1.Calls/Call";
-        let response = |json| proto::CallResponse { json };
+        // A typed client reads the response itself.
+        let is_typed = request.metadata().contains_key(TYPED_CLIENT);
+        let response = |json: String| {
+            let effect = if is_typed { proto::Effect::Unspecified } else { (self.info.effect_of)(&json) };
+            proto::CallResponse { json, effect: effect.into() }
+        };
 
         // If the algorithm keeps its members in its log, JSON that asks to change them is handled as a change
         // of members.
         if self.info.members.changes_are_in_log()
-            && !request.metadata().contains_key(TYPED_CLIENT)
+            && !is_typed
             && let Some(edit) = Edit::of_call(json)?
         {
             let answer = Box::pin(self.change_members(&request, edit)).await;

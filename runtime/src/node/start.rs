@@ -280,7 +280,6 @@ impl Startup<'_> {
                 is_probe: false,
                 began_with,
             },
-            // These settings never change, and must be equal on all nodes.
             fixed: serde_json::to_vec(&self.members.fixed).unwrap_or_default(),
             address: if self.members.changes_are_in_log() {
                 config.member(*id).map(|own| own.address.clone())

@@ -49,7 +49,7 @@ impl Calls for MockLeader {
             metadata("tracestate"),
             metadata("grpc-timeout")
         );
-        Ok(Response::new(CallResponse { json }))
+        Ok(Response::new(CallResponse { json, effect: 0 }))
     }
 }
 

@@ -149,7 +149,9 @@ impl Calls for MockNode {
         {
             std::future::pending::<()>().await;
         }
-        scripted.filter(|it| !is_slow(it)).map_or(Ok(Response::new(CallResponse { json: "1".into() })), Err)
+        scripted
+            .filter(|it| !is_slow(it))
+            .map_or(Ok(Response::new(CallResponse { json: "1".into(), effect: 0 })), Err)
     }
 }
 

@@ -42,6 +42,8 @@ pub(crate) fn serve(config: Config) -> Result<(), Error> {
         id: NodeId(1),
         algorithm: "adder".into(),
         node_config: serde_json::Value::Null,
+        same_on_all_nodes: "",
+        effect_of: std::sync::Arc::new(|_| synod_runtime::proto::Effect::Done),
         replaced_disk: None,
         has_lost_disk: false,
         record: None,

@@ -9,15 +9,16 @@ use anyhow::anyhow;
 use clap::{Args, Subcommand};
 use serde_json::{Value as Json, json};
 use synod_cli_shell::terminal::{escape, is_control};
+use synod_lab_core::Entry;
 use synod_protocol::NodeId;
-use synod_runtime::{CallError, Client, Config, Operation, Outcome};
+use synod_runtime::{CallError, Client, Config, Operation, Outcome, proto::Effect};
 use synod_telemetry::{live::Target, real::ClientExport};
 
 use super::{ConfigArg, duration, node_id};
 use crate::{algorithms, exit::Exit, failure::Failure};
 
 pub(super) const EXITS: &str = "Exit codes: 0 done, 1 the key is absent or was not set, a member is down, or there is no leader, 2 usage \
-                     error or refused, 3 no answer: the call may or may not take effect, 10 no node is reachable.";
+                     error or refused, 3 the call may or may not take effect, 10 no node is reachable.";
 
 #[derive(Debug, Args)]
 pub(super) struct ConnectionArgs {
@@ -260,8 +261,8 @@ pub(super) fn call(CallArgs { request, at, trace, config, timeout }: &CallArgs) 
     let asked = || super::recovery::ask_for_algorithm(&config, Duration::ZERO).ok();
     let has_own_machine = algorithms::all().iter().any(|entry| entry.has_own_machine);
     let algorithm = config.algorithm.clone().or_else(|| has_own_machine.then(asked).flatten());
-    let parsed = algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
-    let json = match parsed {
+    let entry = algorithm.as_deref().and_then(algorithms::find);
+    let json = match entry.map(|entry| (entry.real.typed)(request)) {
         Some(Ok(json)) => json,
         Some(Err(examples)) if serde_json::from_str::<Json>(request).is_err() => {
             return Err(Failure::usage(anyhow!(
@@ -275,21 +276,34 @@ pub(super) fn call(CallArgs { request, at, trace, config, timeout }: &CallArgs) 
         let mut client = at.client(&config)?;
         let outcome = super::leave::call(&mut client, &config, &json, at.node.is_some(), *timeout);
         warn_of_second_cluster(&client);
-        let outcome = outcome?;
-        let exit = print(outcome.clone(), &Operation::Call(json))?;
+        let response = outcome?;
+        // A node of 0.1.3 does not name the effect.
+        let effect = match (response.effect(), entry) {
+            (Effect::Unspecified, Some(entry)) => effect_of(entry, &response.json),
+            (effect, _) => effect,
+        };
+        let exit = print(Outcome::Json(response.json), &Operation::Call(json))?;
 
-        // Only the algorithm's types tell a refusal from another response.
-        let ask = || super::recovery::ask_for_algorithm(&config, CALL_TIMEOUT);
-        let algorithm = algorithm
-            .map_or_else(ask, Ok)
-            .map_err(|failure| Failure { exit: Exit::Inconclusive, ..failure })?;
-        if let (Some(entry), Outcome::Json(response)) = (algorithms::find(&algorithm), &outcome)
-            && (entry.real.is_refusal)(response)
-        {
-            return Err(Failure::usage(anyhow!("the call was refused")));
-        }
-        Ok(exit)
+        let why = match effect {
+            Effect::Done => return Ok(exit),
+            Effect::Refused => return Err(Failure::usage(anyhow!("the call was refused"))),
+            Effect::InDoubt => "the call has failed, but a try of it may have taken effect",
+            Effect::Unspecified => {
+                "the node does not say whether this is a refusal: upgrade it, or name the `algorithm` in the config"
+            }
+        };
+        Err(Failure { exit: Exit::Inconclusive, error: anyhow!(why) })
     })
+}
+
+pub(super) fn effect_of(entry: &Entry, response: &str) -> Effect {
+    if (entry.real.is_in_doubt)(response) {
+        Effect::InDoubt
+    } else if (entry.real.is_refusal)(response) {
+        Effect::Refused
+    } else {
+        Effect::Done
+    }
 }
 
 fn warn_of_second_cluster(client: &Client) {
@@ -343,8 +357,7 @@ fn print(outcome: Outcome, operation: &Operation) -> Result<Exit, Failure> {
     };
 
     // A script must get the value exactly as it is stored.
-    let text =
-        if io::stdout().is_terminal() { escape(&text.replace('\x1b', r"\u001b")).into_owned() } else { text };
+    let text = if io::stdout().is_terminal() { escape(&text).into_owned() } else { text };
     match writeln!(io::stdout(), "{text}") {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             Err(Failure::environment(anyhow!("stdout: {error}")))

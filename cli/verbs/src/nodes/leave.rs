@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::anyhow;
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
-use synod_runtime::{CallError, Client, Config, Operation, Outcome};
+use synod_runtime::{CallError, Client, Config, proto::CallResponse};
 
 use super::client::failure;
 use crate::{exit::Exit, failure::Failure};
@@ -19,20 +19,19 @@ const HANDOVER_TIMEOUT: Duration = Duration::from_secs(120);
 pub(super) fn call(
     client: &mut Client,
     config: &Config,
-    request: &str,
+    json: &str,
     is_pinned: bool,
     timeout: Option<Duration>,
-) -> Result<Outcome, Failure> {
-    let operation = Operation::Call(request.to_owned());
-    let request: Json = serde_json::from_str(request).unwrap_or_default();
+) -> Result<CallResponse, Failure> {
+    let request: Json = serde_json::from_str(json).unwrap_or_default();
     let time = timeout.unwrap_or(super::client::CALL_TIMEOUT);
-    let outcome = client.call(&operation, time);
+    let outcome = client.request(json, time);
 
     // A SWIM node that has left answers with an empty list, because it no longer follows the group.
     if request == "Members" && is_empty_list(&outcome) {
         let nodes = nodes_of("swim", client);
         if !nodes.is_empty() {
-            return ask_a_member(config, &nodes, &operation, is_pinned, time);
+            return ask_a_member(config, &nodes, json, is_pinned, time);
         }
     }
 
@@ -43,7 +42,7 @@ pub(super) fn call(
     {
         if timeout.is_none() {
             eprintln!("n{id} has left the ring; waiting until it has handed over its keys");
-            match client.call(&operation, HANDOVER_TIMEOUT) {
+            match client.request(json, HANDOVER_TIMEOUT) {
                 Err(CallError::Unknown(_)) => {}
                 outcome => return outcome.map_err(failure),
             }
@@ -57,8 +56,8 @@ pub(super) fn call(
     outcome.map_err(failure)
 }
 
-fn is_empty_list(outcome: &Result<Outcome, CallError>) -> bool {
-    matches!(outcome, Ok(Outcome::Json(list)) if list == "[]")
+fn is_empty_list(outcome: &Result<CallResponse, CallError>) -> bool {
+    matches!(outcome, Ok(response) if response.json == "[]")
 }
 
 /// Returns the reachable nodes that run this algorithm, and whether each has left.
@@ -76,10 +75,10 @@ fn nodes_of(algorithm: &str, client: &Client) -> Vec<(NodeId, bool)> {
 fn ask_a_member(
     config: &Config,
     nodes: &[(NodeId, bool)],
-    operation: &Operation,
+    json: &str,
     is_pinned: bool,
     timeout: Duration,
-) -> Result<Outcome, Failure> {
+) -> Result<CallResponse, Failure> {
     let no_list = |why: &str| Failure { exit: Exit::Violated, error: anyhow!("{why}") };
     if is_pinned {
         return Err(no_list(
@@ -88,7 +87,7 @@ fn ask_a_member(
     }
     for (node, has_left) in nodes {
         if !has_left {
-            let outcome = Client::at(config, *node)?.call(operation, timeout);
+            let outcome = Client::at(config, *node)?.request(json, timeout);
             if outcome.is_ok() && !is_empty_list(&outcome) {
                 return outcome.map_err(failure);
             }

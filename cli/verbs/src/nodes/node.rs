@@ -1,5 +1,5 @@
 //! `synod node`: one real node.
-use std::{env, time::Duration};
+use std::{env, sync::Arc, time::Duration};
 
 use anyhow::anyhow;
 use clap::Args;
@@ -16,7 +16,7 @@ use synod_telemetry::{
     real::{self, Export, Measured, Measurement, Resource},
 };
 
-use super::{ConfigArg, TelemetryArgs, disks, join, node_id, settings_from};
+use super::{ConfigArg, TelemetryArgs, client::effect_of, disks, join, node_id, settings_from};
 use crate::{
     args,
     exit::{self, Exit},
@@ -179,6 +179,8 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Resu
         id,
         algorithm,
         node_config,
+        same_on_all_nodes: entry.real.same_on_all_nodes,
+        effect_of: Arc::new(|response| effect_of(entry, response)),
         replaced_disk: own.and_then(|it| it.disk),
         has_lost_disk: reuses_id || own.is_some_and(|it| it.disk.is_none()),
         record,

@@ -90,6 +90,10 @@ impl Simulated for RemoteCalls {
         outcome.is_ok()
     }
 
+    fn is_in_doubt(outcome: &Outcome) -> bool {
+        outcome.is_err()
+    }
+
     /// Every call ends, and gives its permits back.
     fn pending_work(node: &Rpc) -> Option<String> {
         let calls = node.view().calls;

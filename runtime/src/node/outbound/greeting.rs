@@ -31,7 +31,7 @@ pub(crate) struct Greeting {
     pub(crate) hello: Hello,
     /// The cluster's first members and initial data, and the folder's recent boots.
     pub(crate) origin: Origin,
-    /// The settings that may never change and must be equal on all nodes, as JSON.
+    /// The settings that must be equal on all nodes, as JSON.
     pub(crate) fixed: Vec<u8>,
     /// The node's own address, if its algorithm replicates the members.
     pub(crate) address: Option<String>,

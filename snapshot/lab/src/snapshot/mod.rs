@@ -88,6 +88,10 @@ impl Simulated for Snapshot {
         matches!(response, Response::Refused(_) | Response::UnderWay(_))
     }
 
+    fn is_in_doubt(_: &Response<Example>) -> bool {
+        false
+    }
+
     /// A client that reads is sent to the collector and stays there, so only one client of four does.
     fn request(client: ClientId, _: u64, draws: &mut Draws) -> Request<Pay> {
         match draws.below(8) {

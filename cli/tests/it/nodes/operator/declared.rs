@@ -35,6 +35,48 @@ fn a_fixed_setting_must_be_that_of_the_data_folder_and_of_the_peers() {
     assert!(!nodes.running[&1].log().contains("has changed"));
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_setting_that_all_nodes_share_changes_only_on_all() {
+    let mut nodes = Nodes::new("same-on-all", "mapreduce", 2, "");
+    nodes.start(&[1, 2], "");
+    nodes.kill(&[2]);
+    nodes.configure(2, "regions_survive = true");
+    nodes.start(&[2], "");
+    nodes.says(1, "`regions_survive` must be the same on all nodes: n1 has false, and n2 has true");
+    nodes.says(2, "`regions_survive` must be the same on all nodes: n2 has true, and n1 has false");
+
+    nodes.kill(&[1]);
+    nodes.start(&[1], "");
+    nodes.wait_until_ready(&[1, 2]);
+}
+
+#[test]
+fn a_store_limit_without_a_store_is_refused() {
+    let mut nodes = Nodes::new("no-store", "abd", 1, "");
+    nodes.write_edited_config("cluster.toml", "name =", "store_limit = \"2KiB\"\nname =");
+    has(&nodes.is_refused(1, ""), "`store_limit` would bound nothing");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_node_tells_a_refusal_from_a_failure_that_may_have_taken_effect() {
+    let mut raft = Nodes::new("effect-raft", "raft", 1, "");
+    raft.start(&[1], "");
+    // With this config, the program lacks the algorithm's types.
+    raft.write_edited_config("cluster.toml", "name =", "algorithm = \"theirs\"\nname =");
+    raft.prints(r#"call {"put":{"key":1,"value":1}} --timeout 60s"#);
+    has(&raft.fails(r#"call {"transfer_leadership":9} --timeout 60s"#, 2), "the call was refused");
+
+    // The layers below the first are down.
+    let mut rpc = Nodes::hasty("effect-rpc", "rpc", 3, "");
+    rpc.start(&[1], "");
+    has(&rpc.fails("call null --node 1 --timeout 60s", 3), "a try of it may have taken effect");
+
+    let raft = synod_lab::ALGORITHMS.iter().find(|entry| entry.name() == "raft").expect("it is built in");
+    assert!((raft.real.is_in_doubt)(r#"{"denied_by_raft":{"SessionExpired":{"up_to":9}}}"#));
+}
+
 impl Nodes {
     /// Waits until a line of the status about this node has these words.
     #[track_caller]

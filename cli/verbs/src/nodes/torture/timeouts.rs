@@ -22,6 +22,7 @@ pub(super) fn scaled(entry: &Entry, config: &Config) -> Vec<Vec<(String, String)
         .lines()
         .filter_map(|line| line.strip_prefix(node_knobs::PREFIX)?.split_once(" = "))
         .filter(|(name, _)| declared.may_change(name) == Some(true))
+        .filter(|(name, _)| !entry.real.same_on_all_nodes.split_whitespace().any(|it| name.starts_with(it)))
         .filter(|(name, _)| config.settings.iter().all(|(pinned, _)| pinned != name));
     let with_factor = |factor| {
         Vec::from_iter(
