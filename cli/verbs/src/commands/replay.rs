@@ -180,7 +180,12 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-fn verdict(found: &Counterexample, replayed: &Replayed, differs: Option<Difference>, is_same_code: bool) -> Verdict {
+fn verdict(
+    found: &Counterexample,
+    replayed: &Replayed,
+    differs: Option<Difference>,
+    is_same_code: bool,
+) -> Verdict {
     if let Some(violation) = &replayed.violation {
         return Verdict::Violated(format!("{BAD}✗ {}{BAD:#}: {}", violation.property, violation.message()));
     }

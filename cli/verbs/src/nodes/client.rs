@@ -196,7 +196,7 @@ fn list(mut client: Client, prefix: &str, as_json: bool, timeout: Duration) -> R
             break page.unnamed;
         }
     };
-    warn_of_second_cluster(&client);
+    doubt_if_second_cluster(&client)?;
     if unnamed > 0 {
         eprintln!(
             "keys without a stored name: {unnamed}. The first release kept only a hash of each key. `synod kv get KEY` finds such a key, \
@@ -275,7 +275,7 @@ pub(super) fn call(CallArgs { request, at, trace, config, timeout }: &CallArgs) 
     trace.around(&config, || {
         let mut client = at.client(&config)?;
         let outcome = super::leave::call(&mut client, &config, &json, at.node.is_some(), *timeout);
-        warn_of_second_cluster(&client);
+        doubt_if_second_cluster(&client)?;
         let response = outcome?;
         // A node of 0.1.3 does not name the effect.
         let effect = match (response.effect(), entry) {
@@ -306,12 +306,11 @@ pub(super) fn effect_of(entry: &Entry, response: &str) -> Effect {
     }
 }
 
-fn warn_of_second_cluster(client: &Client) {
-    if let Some(nodes) = client.other_cluster_at() {
-        eprintln!(
-            "warning: a second cluster of this name answers as {nodes}, so this call may have gone to the wrong one; see `synod admin status`"
-        );
-    }
+fn doubt_if_second_cluster(client: &Client) -> Result<(), Failure> {
+    let Some(nodes) = client.other_cluster_at() else { return Ok(()) };
+    Err(Failure::inconclusive(anyhow!(
+        "a second cluster of this name answers as {nodes}, so this call may have gone to the wrong one; see `synod admin status`"
+    )))
 }
 
 pub(super) fn failure(error: CallError) -> Failure {
@@ -328,7 +327,7 @@ pub(super) fn call_and_print(
     timeout: Duration,
 ) -> Result<Exit, Failure> {
     let outcome = client.call(operation, timeout);
-    warn_of_second_cluster(&client);
+    doubt_if_second_cluster(&client)?;
     print(outcome.map_err(failure)?, operation)
 }
 

@@ -187,7 +187,10 @@ fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
     for (path, source) in &sources {
         match salvage(source, path) {
             Ok((data, recency)) => candidates.push((*path, recency, data.digest)),
-            Err(Error::Setup(why)) => eprintln!("warning: left out: {why}"),
+            Err(Error::Setup(why)) => {
+                refuse_if_damaged(source)?;
+                eprintln!("note: left out: {why}");
+            }
             Err(error) => return Err(error.into()),
         }
     }
@@ -197,10 +200,15 @@ fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
     let (path, ..) =
         newest.ok_or_else(|| Failure::usage(anyhow!("none of these sources can be restored")))?;
     println!("{} is the newest", path.display());
-    if candidates.len() < paths.len() {
-        println!("It lacks any write that only the sources which were left out have.");
-    }
     Ok(path)
+}
+
+/// A damaged log may have writes that no other source has, so only the operator may leave it out.
+fn refuse_if_damaged(source: &Source) -> Result<(), Failure> {
+    let (_, algorithm) = restorable(&source.identity.algorithm)?;
+    source.replay(&mut *(algorithm.salvage)()).map_err(|error| {
+        Failure::usage(anyhow!("{error}. Without this source, the restore lacks any write that only it has"))
+    })
 }
 
 fn restore(paths: &[PathBuf], config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failure> {

@@ -23,8 +23,9 @@ fn a_cluster_that_empty_nodes_have_begun_replaces_no_backup_and_warns_its_client
     assert!(fs::read(nodes.path("nightly")).is_ok_and(|now| now == backup));
 
     nodes.spawn_apart(&[3], "");
-    let warning = || stderr(&synod(&nodes.folder, "kv get stock"));
-    until(warning, || warning().contains("a second cluster of this name answers as n3"));
+    let complaint = || stderr(&synod(&nodes.folder, "kv get stock"));
+    until(complaint, || complaint().contains("a second cluster of this name answers as n3"));
+    nodes.fails("kv get stock", 3);
 }
 
 /// The two clusters never meet, so only the client can compare them.

@@ -214,6 +214,8 @@ fn backup_and_restore(mut nodes: Nodes) {
     nodes.shows(3, if nodes.is_chain() { "has not joined the chain" } else { "knows no leader" });
     let master = if nodes.is_chain() { " old-4" } else { "" };
     has(&restore(&mut nodes, &format!("nightly{master} old-3 old-2 old-1")), "is the newest");
+    fs::write(nodes.path(&format!("old-2/log-{:020}", 0)), "").expect("the folder is writable");
+    has(&nodes.fails("admin restore old-3 old-2 --check", 2), "lacks any write that only it has");
 
     has(&nodes.fails("admin backup nightly --timeout 60s", 2), "is a backup of another cluster");
     for _ in 0..2 {
