@@ -107,7 +107,7 @@ impl Plot<'_> {
             .y_labels(5)
             .label_style(("sans-serif", 11))
             .axis_desc_style(("sans-serif", 12))
-            .light_line_style(WHITE)
+            .light_line_style(TRANSPARENT)
             .x_label_formatter(&|x| name(x).map_or_else(|| format!("{x:.0}"), |(_, name)| (*name).to_owned()))
             .y_label_formatter(&|y| format!("{y:.9}").trim_end_matches('0').trim_end_matches('.').to_owned())
             .draw()
