@@ -247,6 +247,19 @@ impl ReadOptions {
         }
     }
 
+    /// Returns the question to ask if the text fits both [`Format::Etcd`] and [`Format::Jepsen`], and has a
+    /// failed `cas`, on which these differ.
+    #[doc(hidden)]
+    pub fn doubtful_swap(&self, text: &str) -> Option<HistoryError> {
+        if self.format.is_some() || self.format_of(text) != Format::Etcd {
+            return None;
+        }
+        let index = text.lines().position(|line| line.contains(":fail") && line.contains(":cas"))?;
+        let reason = "the verdict may depend on what `:fail :cas` means; pass --format jepsen if nothing happened, or \
+                      --format etcd if the register held another value";
+        Some(HistoryError::NeedsOption { line: index + 1, reason: reason.to_owned() })
+    }
+
     fn format_of(&self, text: &str) -> Format {
         self.format.unwrap_or_else(|| Format::detect(text, &self.legend))
     }
@@ -283,8 +296,13 @@ impl History {
     /// assert_eq!(history.operation(0).to_string(), "client 0: write(3) → null [1, 2]");
     /// # Ok::<(), synod_linearizability::HistoryError>(())
     /// ```
+    ///
+    /// # Errors
+    /// The text is malformed or ambiguous, as when a column that is not read may be a key.
     pub fn read(text: &str, options: &ReadOptions) -> Result<History, HistoryError> {
-        Self::read_into(options.builder(), text, options)
+        let (history, columns) = Self::read_with_columns(text, options, KeyColumns::default())?;
+        columns.refuse_keys(|parts| history.split(parts).is_some())?;
+        Ok(history)
     }
 
     /// Reads a history with these key columns, and returns its unread columns. The caller must find out
@@ -306,6 +324,10 @@ impl History {
         text: &str,
         options: &ReadOptions,
     ) -> Result<History, HistoryError> {
+        if let Some(question) = options.doubtful_swap(text) {
+            return Err(question);
+        }
+
         let text = text.trim_start_matches('\u{feff}');
         match options.format_of(text) {
             Format::Jsonl if table::is_recognised(text, &options.legend) => table::read(builder, text),

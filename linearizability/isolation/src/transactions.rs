@@ -42,9 +42,7 @@
 //! # What the verdicts mean
 //!
 //! A violation is certain. [`Verdict::Holds`] is certain for the observed history too: there is an order that
-//! explains every read. [`Verdict::NoAnomalyFound`] says less: several transactions appended to a list and no
-//! transaction read it afterwards, so the order of these appends was not seen. (Serializability is always
-//! decided for lists: if the known dependencies have no cycle, any order that they allow explains the reads.)
+//! explains every read. [`Verdict::NoAnomalyFound`] is no verdict, and [`Report::gap`] says why.
 //!
 //! - An aborted transaction's appends must not be seen, and its reads do not count.
 //! - A transaction of unknown outcome counts as committed if a committed one read what it appended, and as
@@ -80,14 +78,16 @@ mod cycles;
 mod dependencies;
 pub mod generate;
 mod graph;
+mod lists;
 mod model;
 mod registers;
+mod schedule;
 mod search;
 mod versions;
 
 pub use anomaly::{Anomaly, AnomalyKind, Order};
 pub use dependencies::{Dependency, Edge};
-pub use model::{Level, Model, Report, UnknownModel, Verdict, check, check_until, check_within};
+pub use model::{Gap, Level, Model, Report, UnknownModel, Verdict, check, check_until, check_within};
 use synod_linearizability_histories::transactions::{Held, List, Name};
 pub use synod_linearizability_histories::transactions::{
     Operation, Status, Transaction, TransactionError, TransactionHistory,

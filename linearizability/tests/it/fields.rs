@@ -208,10 +208,26 @@ fn an_error_may_have_several_lines_and_a_damaged_event_is_none_of_them() {
 }
 
 #[test]
-fn an_event_in_utf_16_is_not_skipped_as_other_output_of_a_log() {
-    let wide: String = "INFO jepsen.util - 0\t:ok\t:read\t7\n".chars().flat_map(|it| [it, '\0']).collect();
-    let log = format!("INFO jepsen.util - 0\t:invoke\t:read\tnil\n{wide}");
-    assert!(refused(&log).starts_with("line 2: this event has NUL bytes"), "{}", refused(&log));
+fn an_event_in_another_encoding_is_not_skipped_as_other_output_of_a_log() {
+    let event = "INFO jepsen.util - 0\t:ok\t:read\t77\n ";
+    let as_utf_8: String = event.chars().flat_map(|it| [it, '\0']).collect();
+    let as_utf_16 = |unit: fn([u8; 2]) -> u16| {
+        String::from_utf16_lossy(&Vec::from_iter(
+            event.as_bytes().chunks_exact(2).map(|it| unit([it[0], it[1]])),
+        ))
+    };
+    for rest in [as_utf_8, as_utf_16(u16::from_le_bytes), as_utf_16(u16::from_be_bytes)] {
+        let log = format!("INFO jepsen.util - 0\t:invoke\t:read\tnil\nINFO 上海 started\n{rest}");
+        assert!(refused(&log).starts_with("line 3: the encoding changes here"), "{}", refused(&log));
+    }
+}
+
+#[test]
+fn a_guess_that_could_change_the_verdict_is_refused() {
+    let table = "client,op,path,value,start,end\n1,write,/a,1,0,1\n1,write,/b,2,2,3\n2,read,/a,1,4,5\n";
+    assert_snapshot!(refused(table), @"line 1: the verdict may depend on `path`, which is not read; pass --column path=key if it names the object of an operation, or --column path=ignore if it does not");
+    let log = "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n";
+    assert!(refused(log).starts_with("line 2: the verdict may depend on what `:fail :cas` means"));
 }
 
 #[test]

@@ -16,8 +16,8 @@ fn recorded_histories_have_their_known_verdicts() {
         let text = fs::read_to_string(folder.join(file)).unwrap();
         let format = if file.starts_with("kv") { Format::PorcupineKv } else { Format::Etcd };
         assert_eq!(Format::of(&text), format, "{file}");
-        let history =
-            History::read(&text, &ReadOptions::default()).unwrap_or_else(|error| panic!("{file}, {error}"));
+        let history = History::read(&text, &ReadOptions::default().format(format))
+            .unwrap_or_else(|error| panic!("{file}, {error}"));
         let called = text.matches(":invoke").count();
         assert_eq!(count.parse(), Ok(called), "{file}");
         assert_eq!(is_linearizable(&history), verdict == "ok", "{file}");

@@ -54,9 +54,6 @@ impl HistoryBuilder {
         clients: &mut Clients,
     ) -> Result<(), HistoryError> {
         let at = drain.returned.as_ref().ok_or_else(|| unfinished(line))?.at;
-        if at != drain.call && values.len() > 1 {
-            self.remark("the order of the values within one `drain` is not checked".to_owned());
-        }
 
         // The final `None` is the dequeue that finds the queue empty.
         for found in values.into_iter().map(Some).chain([None]) {

@@ -86,6 +86,8 @@ pub(crate) struct Events<'a> {
     /// Whether the last row of a table ended with an error, whose text may go on in the next lines.
     is_in_error: bool,
     pub(crate) unread: Unread,
+    /// Whether an event must name its process. Otherwise that is nil.
+    pub(crate) needs_process: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -125,14 +127,22 @@ impl<'a> Events<'a> {
         };
         let mut reader = if is_json(text) { Reader::json(text) } else { Reader::new(text) };
         let is_vector = syntax == Syntax::Maps && reader.enter_vector()?;
-        Ok(Events { syntax, reader, is_vector, sorted: None, is_in_error: false, unread: Unread::default() })
+        Ok(Events {
+            syntax,
+            reader,
+            is_vector,
+            sorted: None,
+            is_in_error: false,
+            unread: Unread::default(),
+            needs_process: true,
+        })
     }
 
     /// Returns the next event of a client; those of the nemesis say nothing about the object.
     pub(crate) fn next_event(&mut self) -> Result<Option<Event>, HistoryError> {
         loop {
             let Some((at, line, form)) = self.next_in_order()? else { return Ok(None) };
-            if let Some(event) = Event::new(at, line, form, &mut self.unread)? {
+            if let Some(event) = Event::new(at, line, form, &mut self.unread, self.needs_process)? {
                 return Ok(Some(event));
             }
         }
@@ -180,6 +190,13 @@ impl<'a> Events<'a> {
             let next = rest.find('\n').map_or("", |end| &rest[end + 1..]);
             self.reader = self.reader.moved_to(next, line + 1);
 
+            // To skip this line as other output would lose events.
+            if hides_events(content) {
+                let reason =
+                    "the encoding changes here, as when UTF-16 and UTF-8 are joined; save each part as UTF-8";
+                return Err(HistoryError::NeedsOption { line, reason: reason.to_owned() });
+            }
+
             // Lines that are not events are skipped in a log, and in the text of an error.
             match Row::of(content) {
                 // The text of an error may mention `:ok`.
@@ -188,12 +205,6 @@ impl<'a> Events<'a> {
                     let (form, has_error) = row.form(line)?;
                     self.is_in_error = has_error;
                     return Ok(Some((line, form)));
-                }
-                // To skip this line as other output would lose an event.
-                None if content.contains('\0') && Row::of(&content.replace('\0', "")).is_some() => {
-                    let reason =
-                        "this event has NUL bytes, as UTF-16 does; save the file as UTF-8".to_owned();
-                    return Err(HistoryError::Log { line, reason });
                 }
                 None if (is_log || self.is_in_error) && !is_like_event(content)
                     || content.trim().is_empty() => {}
@@ -289,6 +300,7 @@ impl Event {
         line: usize,
         form: Edn,
         unread: &mut Unread,
+        needs_process: bool,
     ) -> Result<Option<Event>, HistoryError> {
         let bad = |reason: String| HistoryError::Log { line, reason };
         let Edn::Map(entries) = form else { return Err(bad(format!("{} is not an event", brief(&form)))) };
@@ -331,7 +343,10 @@ impl Event {
         value = or_synonym(value, Column::Value);
         let output = take(Column::Output).or_else(|| take(Column::Found));
 
-        let process = process.ok_or_else(|| lacks_member(line, "process", "client"))?;
+        if needs_process && process.is_none() {
+            return Err(lacks_member(line, "process", "client"));
+        }
+        let process = process.unwrap_or(Edn::Nil);
         if process.word() == Some("nemesis") {
             return Ok(None);
         }
@@ -509,6 +524,20 @@ fn is_like_event(line: &str) -> bool {
             && kind.starts_with(':')
             && is_operation(function)
             && (line.contains('\t') || Kind::named(&kind[1..]).is_some())
+    })
+}
+
+/// Returns whether a line has events in another encoding. Read as UTF-8, UTF-16 has a NUL beside each letter.
+/// Read as UTF-16, UTF-8 has one character for every two bytes, and no line ends.
+fn hides_events(line: &str) -> bool {
+    if line.is_ascii() && !line.contains('\0') {
+        return false;
+    }
+
+    let visible = usize::from(Row::of(line).is_some());
+    [u16::to_le_bytes, u16::to_be_bytes].into_iter().any(|to_bytes| {
+        let bytes: Vec<u8> = line.encode_utf16().flat_map(to_bytes).filter(|byte| *byte != 0).collect();
+        String::from_utf8_lossy(&bytes).lines().filter_map(Row::of).count() > visible
     })
 }
 

@@ -163,7 +163,7 @@ pub(crate) struct Unread {
     names: FastMap<String, Matters>,
     /// The first location seen for each key, such as its bucket, indexed by (field name, key).
     homes: FastMap<(String, String), String>,
-    /// The key columns, if the caller finds out by itself which other fields are a part of the key.
+    /// The key columns, if the caller wants to know of the other fields.
     declared: Option<KeyColumns>,
     /// Whether to refuse nothing. A preliminary pass over a file sets this, because only the reader that
     /// follows knows the key columns.
@@ -211,7 +211,7 @@ impl Unread {
             Matters::IfTrue => ["true", "yes", "1"].contains(&&*text.to_lowercase()),
             Matters::IfFalse => is_no(text) || text == "0",
             Matters::IfFailure => is_failure(text) || is_no(text) || is_bad_code(),
-            Matters::IfKeyHasSeveral if self.declared.is_some() => false,
+            Matters::IfKeyHasSeveral if self.declared.as_ref().is_some_and(|it| it.tries_others) => false,
             // The field says where the key lives. Two places for one key suggest two different objects.
             Matters::IfKeyHasSeveral => {
                 self.homes.entry((name.to_owned(), key.to_owned())).or_insert_with(|| text.to_owned()) != text

@@ -12,6 +12,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use super::{
     columns::{Column, Meaning},
     fields::yes_or_no,
+    legend::flag,
     truncate::brief,
 };
 use crate::{
@@ -27,6 +28,8 @@ use crate::{
 pub struct KeyColumns {
     keys: Vec<String>,
     not_keys: Vec<String>,
+    /// Whether the caller checks the history with each other column as a key.
+    pub(crate) tries_others: bool,
 }
 
 impl KeyColumns {
@@ -35,7 +38,7 @@ impl KeyColumns {
     pub fn new(keys: &[String], not_keys: &[String]) -> Self {
         let bare =
             |names: &[String]| names.iter().map(|name| name.trim().trim_start_matches(':').into()).collect();
-        KeyColumns { keys: bare(keys), not_keys: bare(not_keys) }
+        KeyColumns { keys: bare(keys), not_keys: bare(not_keys), tries_others: true }
     }
 
     /// Returns whether the user has said of this column that it is a key, or that it is none.
@@ -192,6 +195,22 @@ impl Columns {
         let reason =
             format!("no operation has a `{}` to take as its key; unused columns: {others}", brief(name));
         Err(HistoryError::NeedsOption { line: 1, reason })
+    }
+
+    /// Refuses a plausible key, for a caller that does not try it. `splits` says whether parts split an object.
+    pub(crate) fn refuse_keys(&self, splits: impl Fn(&[u64]) -> bool) -> Result<(), HistoryError> {
+        for (name, suspicion) in self.suspects() {
+            if suspicion == Suspicion::Key && splits(&self.parts(&[name])) {
+                let [key, ignore] = ["key", "ignore"].map(|role| flag("column", name, role));
+                let reason = format!(
+                    "the verdict may depend on `{}`, which is not read; pass {key} if it names the object of an operation, \
+                     or {ignore} if it does not",
+                    brief(name)
+                );
+                return Err(HistoryError::NeedsOption { line: 1, reason });
+            }
+        }
+        Ok(())
     }
 
     /// Returns the columns that the user has not declared and that may split the history, in the order of the

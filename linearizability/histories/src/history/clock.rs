@@ -3,13 +3,13 @@ use super::Packed;
 use crate::{History, Verdict};
 
 const REMEDY: &str = "log microseconds or nanoseconds, not whole seconds or milliseconds";
-/// A history with fewer such operations gets no warning: it is probably written by hand, with equal times on
+/// A history with fewer such operations keeps its verdict: it is probably written by hand, with equal times on
 /// purpose.
 const FEW: usize = 20;
 
 impl History {
-    /// Returns a warning about the time stamps: that they are likely why nothing was decided, or that they
-    /// may hide a violation. None if they are fine enough, or if a violation was found all the same.
+    /// Says that the time stamps are likely why nothing was decided, or that they order too little for a pass
+    /// to count. Returns `None` if they are fine enough, or if a violation was found all the same.
     ///
     /// ```
     /// # use synod_linearizability_histories as synod_linearizability;
@@ -38,9 +38,22 @@ impl History {
                 let shared = self.sharing_times(true);
                 let reason = "begin and end at a time stamp that others have, too, and so count as concurrent: that may \
                               hide a violation";
-                (shared >= FEW && shared >= all / 2).then(|| describe(shared, reason))
+                if shared >= FEW && shared >= all / 2 {
+                    return Some(describe(shared, reason));
+                }
+                let overlap = "every call overlaps every other; check the time columns and their units, or pass \
+                               --consistency sequential";
+                self.has_only_overlaps().then(|| overlap.to_owned())
             }
         }
+    }
+
+    /// Returns whether the times order no two operations, as happens if ends are read in a larger unit than
+    /// starts.
+    fn has_only_overlaps(&self) -> bool {
+        let ends = || self.operations.iter().filter(|it| !it.is_open()).map(|it| it.returned);
+        let last_call = self.operations.iter().map(|it| it.call).max();
+        ends().count() >= FEW && last_call <= ends().min()
     }
 
     /// Returns how many operations begin at a time at which another client's operation on the same object

@@ -84,10 +84,9 @@ impl HistoryBuilder {
             let is_initial =
                 self.initial_or_absent().is_some_and(|initial| initial.characters() == first_text);
             if is_code && is_initial && !first_text.is_empty() {
-                self.remark(format!(
-                    "`{field}` of each write is {first_text}, which counts as a return code, and not as the \
-                     old value"
-                ));
+                // The code could also be the old value, and then it would have to be checked.
+                let line = first.line as usize;
+                return Err(HistoryError::unclear_response(line, first.class.function, &field, &first_text));
             }
             self.forget_write_responses();
             return Ok(());

@@ -8,7 +8,7 @@
 //! `:f` may be missing, or say `:read` or `:write`. With `jepsen.independent` the transactions stand beside
 //! the name of the group of keys that they are on; and several registers may be read or written as a map.
 //! Real time is the order of events. `:fail` did not take effect, `:info` may have, and its process then
-//! continues as a new client.
+//! continues as a new client. A history may also have completions alone, with or without `:process`.
 //!
 //! The members of a call that the user has declared as keys become a prefix of the transaction's keys.
 use super::{
@@ -35,6 +35,7 @@ const MAX_EVENTS: usize = 1_000;
 pub(super) fn is_recognised(text: &str) -> bool {
     let Ok(mut events) = Events::in_lines(text) else { return false };
     events.unread = Unread::lenient();
+    events.needs_process = false;
     for _ in 0..MAX_EVENTS {
         let Ok(Some(event)) = events.next_event() else { return false };
         let is_transaction = match (event.function.as_deref(), &event.value) {
@@ -52,15 +53,33 @@ pub(super) fn is_recognised(text: &str) -> bool {
     false
 }
 
+/// Returns whether a history has any call. A malformed one counts as having some.
+fn has_calls(text: &str) -> bool {
+    let Ok(mut events) = Events::in_lines(text) else { return true };
+    events.unread = Unread::lenient();
+    events.needs_process = false;
+    loop {
+        match events.next_event() {
+            Ok(Some(event)) if event.kind != Kind::Invoke => {}
+            Ok(None) => return false,
+            _ => return true,
+        }
+    }
+}
+
 pub(super) fn read(
     text: &str,
     declared: Option<KeyColumns>,
 ) -> Result<(TransactionHistory, Columns), TransactionError> {
     let mut events = Events::new(text)?;
     events.unread = Unread::new(declared.as_ref());
+    let lacks_calls = !has_calls(text);
+    events.needs_process = !lacks_calls;
     let mut recorder =
-        Recorder { columns: Columns::new(declared.unwrap_or_default()), ..Recorder::default() };
+        Recorder { columns: Columns::new(declared.unwrap_or_default()), lacks_calls, ..Recorder::default() };
+    let mut lacks_clients = false;
     while let Some(event) = events.next_event()? {
+        lacks_clients |= lacks_calls && event.process == Edn::Nil;
         recorder.record(event)?;
     }
 
@@ -70,7 +89,10 @@ pub(super) fn read(
         // file.
         transaction.client = clients.number(transaction.client);
     }
-    Ok((TransactionHistory::with_lines(transactions, stores.store(), &clients.names())?, columns))
+    let mut history = TransactionHistory::with_lines(transactions, stores.store(), &clients.names())?;
+    history.lacks_calls = lacks_calls;
+    history.lacks_clients = lacks_clients;
+    Ok((history, columns))
 }
 
 fn bad(line: usize, reason: impl Into<String>) -> TransactionError {
@@ -191,15 +213,28 @@ struct Recorder {
     columns: Columns,
     /// The prefix that the declared key columns add to the keys of each client's last call.
     groups: FastMap<u64, Option<Edn>>,
+    /// Whether each completion also stands for its call.
+    lacks_calls: bool,
 }
 
 impl Recorder {
     fn record(&mut self, event: Event) -> Result<(), TransactionError> {
         let line = event.line;
         let kind = event.kind;
-        let now = self.clock.tick(event.at);
+        // Equal times order only the transactions of one client.
+        let now = if self.lacks_calls { 0 } else { self.clock.tick(event.at) };
+        if self.lacks_calls && event.process == Edn::Nil {
+            self.clients.replace(&event.process);
+        }
         let client = self.clients.of(&event.process);
-        if kind == Kind::Info && !self.open.contains_key(&client) {
+
+        let is_transaction = || {
+            micro_operations(&event.value).is_some()
+                || matches!(event.function.as_deref(), Some("txn" | "write")) && event.value != Edn::Nil
+        };
+        let begins = kind == Kind::Invoke || self.lacks_calls && (kind == Kind::Ok || is_transaction());
+        let ends_nothing = kind == Kind::Info || self.lacks_calls;
+        if !begins && ends_nothing && !self.open.contains_key(&client) {
             // The event ends no transaction: a process may report something else, such as a crash.
             return Ok(());
         }
@@ -217,7 +252,7 @@ impl Recorder {
             return Err(bad(line, reason));
         }
 
-        if kind == Kind::Invoke {
+        if begins {
             self.columns.begin_row();
             event.pass_unread(&mut self.columns);
             self.columns.add_operation();
@@ -234,10 +269,12 @@ impl Recorder {
         };
 
         if kind == Kind::Invoke {
-            self.begin(&event, client, now, operations)
-        } else {
-            self.end(&event, client, now, operations)
+            return self.begin(&event, client, now, operations);
         }
+        if begins {
+            self.begin(&event, client, now, Some(Vec::new()))?;
+        }
+        self.end(&event, client, now, operations)
     }
 
     /// Opens a transaction for a call.

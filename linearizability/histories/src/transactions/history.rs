@@ -23,6 +23,12 @@ pub struct TransactionHistory {
     store: Store,
     /// The initial value of the registers, if any.
     initial: Option<Value>,
+    /// The file's names of the clients that have no number there.
+    names: FastMap<u64, String>,
+    /// Whether the file has only completions. All times are then 0.
+    pub(super) lacks_calls: bool,
+    /// Whether a completion does not name its process, and so has a client of its own.
+    pub(super) lacks_clients: bool,
 }
 
 /// The maximum number of transactions or operations of a history. Their numbers must fit 32 bits, with room
@@ -65,6 +71,21 @@ impl TransactionHistory {
         self.store == Store::Registers
     }
 
+    /// Returns whether the history says when its transactions began, and so shows real time.
+    pub fn has_calls(&self) -> bool {
+        !self.lacks_calls
+    }
+
+    /// Returns whether the history says who called each transaction, and so shows sessions.
+    pub fn has_clients(&self) -> bool {
+        !self.lacks_clients
+    }
+
+    /// Returns a client's name in the file, or else its number.
+    pub fn client_name(&self, client: u64) -> String {
+        name_of(client, &self.names)
+    }
+
     /// Returns whether a text looks like a history of transactions and not of single operations.
     pub fn is_recognised(text: &str) -> bool {
         let text = text.trim_start_matches('\u{feff}');
@@ -83,9 +104,11 @@ impl TransactionHistory {
     /// unknown. Jepsen's `:ok`, `:fail` and `:info` say the same; its real time is the order of the events.
     ///
     /// # Errors
-    /// Fails on malformed input, and gives its line.
+    /// Fails on malformed input, and gives its line. Also fails if a member that is not read may name the keys.
     pub fn read(text: &str) -> Result<Self, TransactionError> {
-        Ok(Self::read_with_columns(text, None)?.0)
+        let (history, columns) = Self::read_with_columns(text, None)?;
+        columns.refuse_keys(|parts| history.split(parts).is_some())?;
+        Ok(history)
     }
 
     /// Reads a history with these key columns, and returns the unread members of its calls.
@@ -134,7 +157,7 @@ impl TransactionHistory {
         store: Store,
         names: &FastMap<u64, String>,
     ) -> Result<Self, TransactionError> {
-        let mut history = TransactionHistory { store, ..TransactionHistory::default() };
+        let mut history = TransactionHistory { store, names: names.clone(), ..TransactionHistory::default() };
         for (transaction, line) in transactions {
             check_alone(&transaction, line, names)?;
             history.transactions.push(transaction);

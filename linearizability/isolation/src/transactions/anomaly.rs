@@ -30,8 +30,8 @@ pub enum AnomalyKind {
     GarbageRead,
     /// A read found a value twice that was appended once.
     DuplicateElements,
-    /// Neither of two reads of a list is a prefix of the other, or a list has one transaction's appends out
-    /// of order.
+    /// Neither of two reads of a list is a prefix of the other, or a list has an append without its
+    /// transaction's previous one before it.
     IncompatibleOrder,
     /// A read found what its own transaction appended only later.
     FutureRead,
@@ -51,6 +51,9 @@ pub enum AnomalyKind {
     GSingle(Order),
     /// Several `rw`, and no two of them next to each other, such as a long fork.
     GNonadjacent(Order),
+    /// Some transactions that append to one list must have overlapped, whatever the order of those appends is,
+    /// which no read shows.
+    WriteConflict(Order),
     /// No order of all transactions explains what they read. Which dependencies contradict each other is not
     /// known where values were written twice.
     NoOrder(Order),
@@ -63,9 +66,8 @@ impl AnomalyKind {
     pub fn order(self) -> Option<Order> {
         use AnomalyKind::*;
         match self {
-            G0(order) | G1c(order) | GSingle(order) | GNonadjacent(order) | NoOrder(order) | G2(order) => {
-                Some(order)
-            }
+            G0(order) | G1c(order) | GSingle(order) | GNonadjacent(order) | WriteConflict(order)
+            | NoOrder(order) | G2(order) => Some(order),
             _ => None,
         }
     }
@@ -86,6 +88,7 @@ impl AnomalyKind {
             G1c(_) => "G1c",
             GSingle(_) => "G-single",
             GNonadjacent(_) => "G-nonadjacent",
+            WriteConflict(_) => "write-conflict",
             NoOrder(_) => "no-order",
             G2(_) => "G2",
         };

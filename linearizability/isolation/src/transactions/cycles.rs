@@ -65,7 +65,7 @@ fn edges(versions: &Versions<'_>, mut walk: Walk) -> Vec<Edge> {
     walk.iter().zip(successors).map(|(&(from, kind), &(to, _))| versions.edge(from, to, kind)).collect()
 }
 
-const fn kinds_of(order: Order) -> Kinds {
+pub(super) const fn kinds_of(order: Order) -> Kinds {
     match order {
         Order::Data => Kinds(0),
         Order::Session => Kinds::SESSION,

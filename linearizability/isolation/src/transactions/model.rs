@@ -1,12 +1,7 @@
 //! Isolation levels, what each proscribes, and the report that says which of them hold.
 use std::{fmt, str::FromStr, time::Instant};
 
-use super::{
-    Anomaly, AnomalyKind, Order, Status, TransactionHistory,
-    cycles::cycles,
-    registers,
-    versions::{List, Versions},
-};
+use super::{Anomaly, AnomalyKind, Order, TransactionHistory, lists, registers};
 use crate::{Options, sort};
 
 /// An isolation level. Each level proscribes what the one before does, and more.
@@ -15,7 +10,7 @@ use crate::{Options, sort};
 /// |---|---|
 /// | read uncommitted (PL-1) | garbage-read, duplicate-elements, G0 |
 /// | read committed (PL-2) | incompatible-order, future-read, G1a, G1b, G1c |
-/// | snapshot isolation | internal, lost-update, G-single, G-nonadjacent |
+/// | snapshot isolation | internal, lost-update, G-single, G-nonadjacent, write-conflict |
 /// | serializable (PL-3) | G2 |
 ///
 /// (Adya 1999, except: snapshot isolation is the generalized one, where a snapshot may be old. Cerone &
@@ -56,7 +51,7 @@ pub(super) fn weakest_level(kind: AnomalyKind) -> Level {
     match kind {
         GarbageRead | DuplicateElements | G0(_) => Level::ReadUncommitted,
         IncompatibleOrder | FutureRead | G1a | G1b | G1c(_) => Level::ReadCommitted,
-        Internal | LostUpdate | GSingle(_) | GNonadjacent(_) => Level::SnapshotIsolation,
+        Internal | LostUpdate | GSingle(_) | GNonadjacent(_) | WriteConflict(_) => Level::SnapshotIsolation,
         NoOrder(_) | G2(_) => Level::Serializable,
     }
 }
@@ -138,9 +133,7 @@ impl FromStr for Model {
 pub enum Verdict {
     /// The history satisfies the model.
     Holds,
-    /// No anomaly was found, but some lists were appended to by several transactions and not read again, so
-    /// that the order of these appends is unknown; or the order of the writes to registers would take too
-    /// long to find.
+    /// The model is not decided, for the reason that [`Report::gap`] gives.
     NoAnomalyFound,
     /// The history has these anomalies, which the model forbids.
     Violated(Vec<AnomalyKind>),
@@ -158,6 +151,32 @@ impl Verdict {
     }
 }
 
+/// Returns the verdict that these anomalies give, if the model proscribes one of them.
+pub(super) fn violation(anomalies: &[Anomaly], model: Model) -> Option<Verdict> {
+    let kinds = anomalies.iter().map(|anomaly| anomaly.kind);
+    let mut kinds: Vec<AnomalyKind> = kinds.filter(|&kind| model.proscribes(kind)).collect();
+    sort::by_key(&mut kinds, |kind| *kind);
+    (!kinds.is_empty()).then_some(Verdict::Violated(kinds))
+}
+
+/// Why a model is not decided.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Gap {
+    /// The model needs real time.
+    #[error("the history has no :invoke, so it does not show real time")]
+    NoCalls,
+    /// The model needs sessions.
+    #[error("the history has no :process, so it does not show sessions")]
+    NoClients,
+    /// Read uncommitted is about the order of the appends.
+    #[error("the reads show no single order of the committed appends")]
+    NoOrder,
+    /// A search reached its limit, or values repeat.
+    #[error("the order of the writes takes too long to find, or a value is written twice")]
+    Search,
+}
+
 /// The result of analysing a history.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -172,11 +191,10 @@ pub struct Report {
     pub unordered_appends: usize,
     /// How many such lists there are.
     pub unordered_keys: usize,
-    /// The write cycles of transactions that are known to have committed: only those violate read
-    /// uncommitted.
-    committed_cycles: Vec<AnomalyKind>,
-    /// The verdict on each model for a history of registers, where it does not follow from the anomalies.
-    verdicts: Option<Vec<(Model, Verdict)>>,
+    verdicts: Vec<(Model, Verdict)>,
+    /// The strongest order that the history shows.
+    known_order: Order,
+    has_registers: bool,
 }
 
 /// Finds the anomalies of a history, in time about linear in its length.
@@ -184,8 +202,8 @@ pub fn check(history: &TransactionHistory) -> Report {
     check_until(history, None)
 }
 
-/// Like [`check`], but leaves a model undecided if its search reaches the deadline. Only transactions on
-/// registers need a search.
+/// Like [`check`], but leaves a model undecided if its search reaches the deadline. Lists need a
+/// search only for snapshot isolation.
 pub fn check_until(history: &TransactionHistory, deadline: Option<Instant>) -> Report {
     let mut options = Options::default();
     options.timeout = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
@@ -194,99 +212,65 @@ pub fn check_until(history: &TransactionHistory, deadline: Option<Instant>) -> R
 
 /// Like [`check_until`], with the time and the memory of `options`.
 pub fn check_within(history: &TransactionHistory, options: &Options) -> Report {
-    if history.has_registers() {
-        return registers::check(history, &options.started());
-    }
-
-    let mut versions = Versions::of(history);
-    let mut anomalies = versions.anomalies_of_reads();
-    anomalies.extend(versions.lost_update());
-    let graph = versions.dependencies();
-    anomalies.extend(cycles(&versions, &graph));
-    sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
-    let committed_cycles = committed_cycles(history, &anomalies);
-
-    // The order of unread appends is unknown if several transactions made them.
-    let unordered = |list: &&List<'_>| list.unread.len() > 1;
-    Report {
-        anomalies,
-        transactions: versions.live().count(),
-        unordered_appends: versions.lists.iter().filter(unordered).map(|list| list.unread_appends).sum(),
-        unordered_keys: versions.lists.iter().filter(unordered).count(),
-        committed_cycles,
-        verdicts: None,
-    }
-}
-
-/// Returns the kinds of G0 cycles that consist of committed transactions alone.
-fn committed_cycles(history: &TransactionHistory, anomalies: &[Anomaly]) -> Vec<AnomalyKind> {
-    let is_committed = |&number: &usize| history.transactions()[number].status == Status::Committed;
-    let found = anomalies.iter().filter(|anomaly| matches!(anomaly.kind, AnomalyKind::G0(_)));
-    if found.clone().all(|anomaly| anomaly.transactions.iter().all(is_committed)) {
-        return found.map(|anomaly| anomaly.kind).collect();
-    }
-
-    // Each anomaly shows one cycle of its kind. There may be others, of committed transactions alone.
-    let mut versions = Versions::of(history);
-    // Only the side effect is needed: it marks the lists whose reads contradict each other.
-    versions.anomalies_of_reads();
-    let versions = versions.of_the_committed();
-    let cycles = cycles(&versions, &versions.dependencies());
-    cycles.into_iter().map(|anomaly| anomaly.kind).filter(|kind| matches!(kind, AnomalyKind::G0(_))).collect()
+    let options = &options.started();
+    if history.has_registers() { registers::check(history, options) } else { lists::check(history, options) }
 }
 
 impl Report {
-    /// Creates the report for a history of registers.
-    pub(super) fn of_registers(
-        anomalies: Vec<Anomaly>,
+    pub(super) fn new(
+        history: &TransactionHistory,
+        mut anomalies: Vec<Anomaly>,
         transactions: usize,
-        verdicts: Vec<(Model, Verdict)>,
+        mut verdicts: Vec<(Model, Verdict)>,
     ) -> Self {
+        sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
+        anomalies.dedup_by_key(|anomaly| anomaly.kind);
+
+        let known_order = match (history.has_calls(), history.has_clients()) {
+            (true, _) => Order::RealTime,
+            (false, true) => Order::Session,
+            (false, false) => Order::Data,
+        };
+        // An order that the history does not show could only add anomalies, so a violation stands.
+        for (model, verdict) in &mut verdicts {
+            if model.order > known_order && verdict.holds() {
+                *verdict = Verdict::NoAnomalyFound;
+            }
+        }
+
         Report {
             anomalies,
             transactions,
             unordered_appends: 0,
             unordered_keys: 0,
-            committed_cycles: Vec::new(),
-            verdicts: Some(verdicts),
+            verdicts,
+            known_order,
+            has_registers: history.has_registers(),
         }
     }
 
     /// Returns the verdict on a model.
     pub fn verdict(&self, model: Model) -> Verdict {
-        if let Some(verdicts) = &self.verdicts {
-            let known = verdicts.iter().find(|(known, _)| *known == model);
-            return known.map_or(Verdict::NoAnomalyFound, |(_, verdict)| verdict.clone());
-        }
+        let known = self.verdicts.iter().find(|(known, _)| *known == model);
+        known.map_or(Verdict::NoAnomalyFound, |(_, verdict)| verdict.clone())
+    }
 
-        // Under read uncommitted, a G0 cycle counts only if all its transactions committed, so it is taken
-        // from `committed_cycles`.
-        let counts_as_reported =
-            |kind: &AnomalyKind| !matches!(kind, AnomalyKind::G0(_)) || model.level > Level::ReadUncommitted;
-        let found = self.anomalies.iter().map(|anomaly| anomaly.kind).filter(counts_as_reported);
-        let committed = self.committed_cycles.iter().copied().filter(|kind| !counts_as_reported(kind));
-        let against = committed.chain(found);
-        let against: Vec<AnomalyKind> = against.filter(|&kind| model.proscribes(kind)).collect();
-        if !against.is_empty() {
-            return Verdict::Violated(against);
-        }
-
-        // If a history is serializable, any order of the unread appends that obeys the dependencies will do.
-        let is_explained = self.unordered_keys == 0
-            || model.level != Level::Serializable
-                && self.verdict(Model { level: Level::Serializable, ..model }).holds();
-        if is_explained || model.level == Level::Serializable {
-            Verdict::Holds
-        } else {
-            Verdict::NoAnomalyFound
+    /// Returns why a model is not decided, or `None` if it is.
+    pub fn gap(&self, model: Model) -> Option<Gap> {
+        match model.order {
+            _ if self.verdict(model) != Verdict::NoAnomalyFound => None,
+            Order::RealTime if self.known_order < Order::RealTime => Some(Gap::NoCalls),
+            Order::Session if self.known_order < Order::Session => Some(Gap::NoClients),
+            _ if model.level == Level::ReadUncommitted && !self.has_registers => Some(Gap::NoOrder),
+            _ => Some(Gap::Search),
         }
     }
 
-    /// Returns the models that are not violated, without those that another one of them implies.
+    /// Returns the models that hold, without those that another one of them implies.
     pub fn strongest(&self) -> Vec<Model> {
-        let possible: Vec<Model> = Model::all().filter(|&model| !self.verdict(model).is_violated()).collect();
+        let holding: Vec<Model> = Model::all().filter(|&model| self.verdict(model).holds()).collect();
         let is_strongest =
-            |&model: &Model| !possible.iter().any(|&other| other != model && other.implies(model));
-        possible.iter().copied().filter(is_strongest).collect()
+            |&model: &Model| !holding.iter().any(|&other| other != model && other.implies(model));
+        holding.iter().copied().filter(is_strongest).collect()
     }
 }

@@ -2,17 +2,18 @@
 //!
 //! A model holds if the writes of each register can be put into some order such that no cycle that the model
 //! proscribes follows. Which write a read saw is known as long as no value is written twice; then most of the
-//! order follows ([`order`]), and the rest is searched for. Where values repeat, only a search for an order
-//! of the transactions themselves is left ([`search`]), so that models weaker than serializability may stay
-//! undecided.
+//! order follows ([`order`]), and the rest is searched for. Where a value that was read repeats, only a search
+//! for an order of the transactions themselves is left ([`search`]), so that models weaker than
+//! serializability may stay undecided.
 mod order;
 mod reads;
 mod search;
 
 use super::{
-    Anomaly, AnomalyKind, Level, Model, Order, Report, TransactionHistory, Verdict, model::weakest_level,
+    Anomaly, AnomalyKind, Level, Model, Order, Report, TransactionHistory, Verdict,
+    model::{violation, weakest_level},
 };
-use crate::{Options, sort};
+use crate::Options;
 use order::Found;
 use reads::Registers;
 
@@ -26,15 +27,20 @@ pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     if strict == search::Found::Order && result.anomalies.is_empty() {
         result.verdicts = Model::all().map(|model| (model, Verdict::Holds)).collect();
     } else if registers.is_ambiguous {
-        result.by_search(history, strict, options);
+        result.by_search(&registers, strict, options);
     } else {
         result.by_order(&registers, options);
     }
 
-    let RegisterAnalysis { mut anomalies, verdicts } = result;
-    sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
-    anomalies.dedup_by_key(|anomaly| anomaly.kind);
-    Report::of_registers(anomalies, registers.live().count(), verdicts)
+    // Writes can always follow sessions and real time, so only a committed read of garbage violates read
+    // uncommitted.
+    let RegisterAnalysis { anomalies, mut verdicts } = result;
+    for (model, verdict) in &mut verdicts {
+        if model.level == Level::ReadUncommitted && !registers.has_committed_garbage {
+            *verdict = Verdict::Holds;
+        }
+    }
+    Report::new(history, anomalies, registers.live().count(), verdicts)
 }
 
 struct RegisterAnalysis {
@@ -43,17 +49,10 @@ struct RegisterAnalysis {
 }
 
 impl RegisterAnalysis {
-    /// Returns the known evidence against a model: a violated weaker model, or an anomaly of a single read.
-    fn against(&self, model: Model) -> Option<Verdict> {
-        let kinds = self.anomalies.iter().map(|anomaly| anomaly.kind);
-        let kinds: Vec<AnomalyKind> = kinds.filter(|&kind| model.proscribes(kind)).collect();
-        (!kinds.is_empty()).then_some(Verdict::Violated(kinds))
-    }
-
     /// Decides the models by ordering the writes, weakest model first.
     fn by_order(&mut self, registers: &Registers<'_>, options: &Options) {
         for model in Model::all() {
-            let verdict = match self.against(model) {
+            let verdict = match violation(&self.anomalies, model) {
                 Some(violated) => violated,
                 None => match order::find(registers, model, options) {
                     Found::Order => Verdict::Holds,
@@ -72,12 +71,22 @@ impl RegisterAnalysis {
 
     /// Decides the models by searching for a serial order. `strict` is the result of that search under
     /// real-time order.
-    fn by_search(&mut self, history: &TransactionHistory, strict: search::Found, options: &Options) {
-        let any_order = search::in_any_order(history, options);
+    fn by_search(&mut self, registers: &Registers<'_>, strict: search::Found, options: &Options) {
+        // The reads whose writers are known may have a cycle by themselves.
+        for order in Order::ALL {
+            let model = Model { level: Level::ReadCommitted, order };
+            if violation(&self.anomalies, model).is_none()
+                && let Found::Cycle(anomaly) = order::find(registers, model, options)
+            {
+                self.anomalies.push(anomaly);
+            }
+        }
+
+        let any_order = search::in_any_order(registers.history, options);
         // A search that proves that there is no order is reported only if no anomaly rules out the model yet.
         for (order, found) in [(Order::Data, &any_order), (Order::RealTime, &strict)] {
             if let search::Found::None(transactions) = found
-                && self.against(Model { level: Level::Serializable, order }).is_none()
+                && violation(&self.anomalies, Model { level: Level::Serializable, order }).is_none()
             {
                 let text = "no order of these transactions explains what they read".to_owned();
                 let transactions = transactions.iter().copied();
@@ -89,7 +98,7 @@ impl RegisterAnalysis {
         // neither sessions nor real time. Without such a witness, nothing is proved.
         for model in Model::all() {
             let has_order = |found: &search::Found| *found == search::Found::Order;
-            let verdict = self.against(model).unwrap_or_else(|| {
+            let verdict = violation(&self.anomalies, model).unwrap_or_else(|| {
                 if has_order(&strict) || has_order(&any_order) && model.order == Order::Data {
                     Verdict::Holds
                 } else {

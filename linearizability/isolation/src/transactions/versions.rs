@@ -48,7 +48,7 @@ pub(super) struct List<'h> {
 #[derive(Clone, Copy)]
 pub(super) struct Append {
     pub(super) transaction: u32,
-    /// Grows with the order in which its transaction appended.
+    /// How many appends of the same transaction to the list come before it.
     serial: u32,
     /// No append of the same transaction to the list comes after it.
     is_last: bool,
@@ -182,18 +182,6 @@ impl<'h> Versions<'h> {
         }
     }
 
-    /// Drops the transactions of unknown outcome. Their appends may have been read before a commit, so a read
-    /// does not prove that they committed.
-    pub(super) fn of_the_committed(mut self) -> Self {
-        let transactions = self.history.transactions();
-        let is_committed = |number: u32| transactions[number as usize].status == Status::Committed;
-        for list in &mut self.lists {
-            list.unread.retain(|&number| is_committed(number));
-        }
-        self.is_live = (0..transactions.len() as u32).map(is_committed).collect();
-        self
-    }
-
     /// Returns whether it aborted, in which case its appends must be invisible.
     pub(super) fn is_aborted(&self, transaction: u32) -> bool {
         self.history.transactions()[transaction as usize].status == Status::Aborted
@@ -216,11 +204,13 @@ impl<'h> List<'h> {
     }
 
     fn append(&mut self, transaction: u32, value: &'h Value) {
+        let mut serial = 0;
         if let Some((_, before)) = self.latest.filter(|&(before, _)| before == transaction) {
-            self.appends.get_mut(before).expect("it was inserted").is_last = false;
+            let before = self.appends.get_mut(before).expect("it was inserted");
+            before.is_last = false;
+            serial = before.serial + 1;
         }
         self.latest = Some((transaction, value));
-        let serial = self.appends.len() as u32;
         self.appends.insert(value, Append { transaction, serial, is_last: true, position: None });
     }
 

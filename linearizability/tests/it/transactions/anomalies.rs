@@ -5,9 +5,7 @@
 //! (1999). A model's prefix `strong-session-` adds each client's order, and `strong-` or `strict-` adds real
 //! time.
 use insta::assert_snapshot;
-use synod_linearizability::transactions::{
-    Level, Operation, Transaction, TransactionHistory, Verdict, check,
-};
+use synod_linearizability::transactions::{Level, Operation, Transaction, TransactionHistory, check};
 
 use super::{kinds, report, strongest};
 
@@ -215,9 +213,10 @@ fn garbage_duplicates_and_orders() {
     assert_snapshot!(expect(twice, &["duplicate-elements"], &[]), @"T1 read 1 from x twice; T0 appended it only once");
     let orders: [&[_]; 4] =
         [&[append("x", 1)], &[append("x", 2)], &[read("x", [1, 2])], &[read("x", [2, 1])]];
-    assert_snapshot!(expect(orders, &["incompatible-order"], &["strong-read-uncommitted"]), @"T3 read x as [2 1], and T2 as [1 2]: neither is a prefix of the other");
+    assert_snapshot!(expect(orders, &["incompatible-order"], &[]), @"T3 read x as [2 1], and T2 as [1 2]: neither is a prefix of the other");
     let reversed: [&[_]; 2] = [&[append("x", 1), append("x", 2)], &[read("x", [2, 1])]];
-    assert_snapshot!(expect(reversed, &["incompatible-order", "G1b"], &["strong-read-uncommitted"]), @"T1 read x as [2 1], but T0 appended 1 before the others");
+    assert_snapshot!(expect(reversed, &["incompatible-order", "G1b"], &[]), @"T1 read x as [2 1], but T0 appended another value before 2");
+    expect([reversed[0], &[read("x", [2])]], &["incompatible-order", "G-single"], &[]);
 }
 
 /// Of unknown outcome: as good as committed when its appends were seen, as good as never called otherwise.
@@ -254,12 +253,12 @@ fn what_nobody_read_is_no_cycle_by_itself() {
 }
 
 #[test]
-fn what_was_not_seen_is_not_vouched_for() {
+fn appends_that_nobody_read_need_an_order_too() {
     let skew: [&[_]; 2] =
         [&[read("x", []), append("y", 1), append("z", 1)], &[read("y", []), append("x", 1), append("z", 2)]];
     let unread = report(at_once(skew));
-    assert_eq!(kinds(&unread), ["G2"]);
-    assert_eq!(unread.verdict(Level::SnapshotIsolation.into()), Verdict::NoAnomalyFound);
+    assert_eq!(kinds(&unread), ["write-conflict", "G2"]);
+    assert_eq!(strongest(&unread), ["strong-read-committed"]);
     assert_eq!((unread.unordered_appends, unread.unordered_keys), (2, 1));
 
     // A reader of z shows that both wrote to it at once, which snapshot isolation forbids.

@@ -1,132 +1,175 @@
-//! Serializability and snapshot isolation by their definitions: try every order.
+//! Each isolation level by its definition: try every order of the transactions.
 //!
-//! Sets of transactions are bit sets. A transaction of unknown outcome may be left out.
+//! This oracle knows no dependencies and no cycles. As in Crooks et al. (PODC 2017), an order of commits gives
+//! a sequence of states, and a level says from which of them a transaction may read. A transaction of unknown
+//! outcome may be left out.
 use synod_linearizability::{
     Value,
-    transactions::{Operation, Order, Status, Transaction},
+    transactions::{Level, Model, Operation, Order, Status, Transaction, TransactionHistory},
 };
 
-type Lists = Vec<(Value, Vec<Value>)>;
+/// Keys are the numbers below this.
+pub(crate) const KEYS: usize = 3;
 
-fn list<'l>(lists: &'l mut Lists, key: &Value) -> &'l mut Vec<Value> {
-    let index = lists.iter().position(|(other, _)| other == key).unwrap_or_else(|| {
-        lists.push((key.clone(), Vec::new()));
-        lists.len() - 1
-    });
-    &mut lists[index].1
+/// A register is a list of at most one value.
+pub(crate) type State = [Vec<Value>; KEYS];
+
+pub(crate) fn index(key: &Value) -> usize {
+    let Value::Number(number) = key else { panic!("keys are numbers") };
+    *number as usize
 }
 
-/// Returns whether the transaction reads what it says, if it runs on these lists; and then how they are after
-/// it.
-fn run(transaction: &Transaction, lists: &Lists) -> Option<Lists> {
-    let mut lists = lists.clone();
-    for operation in &transaction.operations {
-        match operation {
-            Operation::Append { key, value } => list(&mut lists, key).push(value.clone()),
-            Operation::Read { list: None, .. } => {}
-            Operation::Read { key, list: Some(read) } if list(&mut lists, key) == read => {}
-            Operation::Read { .. } => return None,
-        }
+/// Returns whether the order says that one transaction comes before the other.
+pub(crate) fn precedes(transactions: &[Transaction], order: Order, one: usize, other: usize) -> bool {
+    let [a, b] = [one, other].map(|number| &transactions[number]);
+    // An open transaction is its client's last.
+    let moment = |each: &Transaction, number| (each.call, each.returned.unwrap_or(u64::MAX), number);
+    let in_session = a.client == b.client && moment(a, one) < moment(b, other);
+    let in_time = a.status == Status::Committed && a.returned.is_some_and(|at| at < b.call);
+    match order {
+        Order::Data => false,
+        Order::Session => in_session,
+        Order::RealTime => in_session || in_time,
     }
-    Some(lists)
 }
 
-pub(crate) struct BruteForce<'t> {
-    pub(crate) transactions: &'t [Transaction],
-    pub(crate) order: Order,
+pub(crate) fn holds(history: &TransactionHistory, model: Model) -> bool {
+    let first = std::array::from_fn(|_| Vec::from_iter(history.initial().cloned()));
+    Execution { history, model, commits: Vec::new(), states: vec![first] }.can_finish()
 }
 
-impl BruteForce<'_> {
-    /// Returns whether the order says that one comes before the other.
-    pub(crate) fn precedes(&self, one: usize, other: usize) -> bool {
-        let [a, b] = [one, other].map(|number| &self.transactions[number]);
-        // An open transaction is its client's last.
-        let moment = |each: &Transaction, number| (each.call, each.returned.unwrap_or(u64::MAX), number);
-        let in_session = a.client == b.client && moment(a, one) < moment(b, other);
-        let in_time = a.status == Status::Committed && a.returned.is_some_and(|at| at < b.call);
-        match self.order {
-            Order::Data => false,
-            Order::Session => in_session,
-            Order::RealTime => in_session || in_time,
-        }
-    }
+struct Execution<'h> {
+    history: &'h TransactionHistory,
+    model: Model,
+    commits: Vec<usize>,
+    /// The state before each commit, and the one after the last.
+    states: Vec<State>,
+}
 
-    fn committed(&self) -> u32 {
-        let committed = |number: &usize| self.transactions[*number].status == Status::Committed;
-        (0..self.transactions.len()).filter(committed).fold(0, |all, number| all | 1 << number)
-    }
-
-    /// Returns those that may come next: not aborted, not yet started, and with all committed predecessors
-    /// done.
-    fn next(&self, started: u32, done: u32) -> impl Iterator<Item = usize> + '_ {
-        let is_waiting = move |number: usize| {
-            let before = |other: usize| {
-                other != number
-                    && self.transactions[other].status == Status::Committed
-                    && done & 1 << other == 0
-                    && self.precedes(other, number)
-            };
-            (0..self.transactions.len()).any(before)
-        };
-        (0..self.transactions.len()).filter(move |&number| {
-            started & 1 << number == 0
-                && self.transactions[number].status != Status::Aborted
-                && !is_waiting(number)
-        })
-    }
-
-    /// Tries to run the transactions one after the other.
-    pub(crate) fn is_serializable(&self) -> bool {
-        self.serial_from(0, &Lists::new())
-    }
-
-    fn serial_from(&self, done: u32, lists: &Lists) -> bool {
-        done & self.committed() == self.committed()
-            || self.next(done, done).any(|number| {
-                run(&self.transactions[number], lists)
-                    .is_some_and(|lists| self.serial_from(done | 1 << number, &lists))
-            })
-    }
-
-    /// Each reads from a snapshot, and commits if no other transaction has written since then what it writes.
-    pub(crate) fn is_snapshot_isolated(&self) -> bool {
-        self.snapshots_from(0, 0, &Lists::new(), &[])
-    }
-
-    /// Tries every way to go on: to commit one of the `open` transactions, each of which has its snapshot, or
-    /// to begin another.
-    fn snapshots_from(&self, begun: u32, done: u32, lists: &Lists, open: &[(usize, Lists)]) -> bool {
-        if done & self.committed() == self.committed() {
+impl<'h> Execution<'h> {
+    fn can_finish(&mut self) -> bool {
+        let all = self.history.transactions();
+        let left: Vec<usize> = (0..all.len()).filter(|number| !self.commits.contains(number)).collect();
+        let is_due = |number: &&usize| all[**number].status == Status::Committed;
+        if !left.iter().any(|number| is_due(&number)) && self.explains_dirty_reads() {
             return true;
         }
 
-        let commits = open.iter().enumerate().any(|(index, (number, snapshot))| {
-            let mut lists = lists.clone();
-            let mut snapshot = snapshot.clone();
-            let writes =
-                self.transactions[*number].operations.iter().filter_map(|operation| match operation {
-                    Operation::Append { key, value } => Some((key, value)),
-                    Operation::Read { .. } => None,
-                });
-            if writes.clone().any(|(key, _)| list(&mut lists, key) != list(&mut snapshot, key)) {
-                return false;
+        for &next in left.iter().filter(|&&next| all[next].status != Status::Aborted) {
+            let must_wait = left.iter().filter(is_due).any(|&other| self.precedes(other, next));
+            if must_wait || !self.may_commit(next) {
+                continue;
             }
-            for (key, value) in writes {
-                list(&mut lists, key).push(value.clone());
-            }
-            let mut open = open.to_vec();
-            open.remove(index);
-            self.snapshots_from(begun, done | 1 << number, &lists, &open)
-        });
 
-        commits
-            || self.next(begun, done).any(|number| {
-                // In which order snapshots are taken between two commits makes no difference.
-                let is_later = open.last().is_none_or(|(last, taken)| *last < number || taken != lists);
-                is_later && run(&self.transactions[number], lists).is_some() && {
-                    let open = [open, &[(number, lists.clone())]].concat();
-                    self.snapshots_from(begun | 1 << number, done, lists, &open)
+            let mut state = self.latest().clone();
+            for (key, value) in self.writes(next) {
+                self.write(&mut state[key], value);
+            }
+            self.commits.push(next);
+            self.states.push(state);
+            if self.can_finish() {
+                return true;
+            }
+            self.commits.pop();
+            self.states.pop();
+        }
+        false
+    }
+
+    fn may_commit(&self, number: usize) -> bool {
+        match self.model.level {
+            Level::ReadUncommitted => true,
+            Level::ReadCommitted => self.reads_committed_states(number),
+            // Cerone et al. (CONCUR 2015): the snapshot has all predecessors, and all writers of the same keys.
+            Level::SnapshotIsolation => (0..self.states.len()).any(|snapshot| {
+                let may_miss = |&other: &usize| {
+                    let is_shared = |(key, _)| self.writes(other).any(|(same, _)| same == key);
+                    !self.precedes(other, number) && !self.writes(number).any(is_shared)
+                };
+                self.commits[snapshot..].iter().all(may_miss) && self.runs_on(number, &self.states[snapshot])
+            }),
+            Level::Serializable => self.runs_on(number, self.latest()),
+        }
+    }
+
+    /// Returns whether the transaction reads what it says, if it runs alone on this state.
+    fn runs_on(&self, number: usize, state: &State) -> bool {
+        let mut state = state.clone();
+        for operation in self.operations(number) {
+            let list = &mut state[index(operation.key())];
+            match operation {
+                Operation::Append { value, .. } => self.write(list, value),
+                Operation::Read { list: Some(found), .. } if found != list => return false,
+                Operation::Read { .. } => {}
+            }
+        }
+        true
+    }
+
+    /// Returns whether each read finds some earlier state, or one that its own transaction has made by then.
+    fn reads_committed_states(&self, number: usize) -> bool {
+        let mut own = vec![self.latest().clone()];
+        for operation in self.operations(number) {
+            let key = index(operation.key());
+            match operation {
+                Operation::Append { value, .. } => {
+                    let mut state = own[own.len() - 1].clone();
+                    self.write(&mut state[key], value);
+                    own.push(state);
                 }
-            })
+                Operation::Read { list: Some(found), .. } => {
+                    if !self.states.iter().chain(&own).any(|state| state[key] == *found) {
+                        return false;
+                    }
+                }
+                Operation::Read { list: None, .. } => {}
+            }
+        }
+        true
+    }
+
+    /// Checks what even read uncommitted asks (Adya's PL-1): a read finds only what somebody wrote, and a list
+    /// shows the committed appends in the order of their commits. This needs the final state.
+    fn explains_dirty_reads(&self) -> bool {
+        self.commits.iter().flat_map(|&number| self.operations(number)).all(|operation| {
+            let Operation::Read { key, list: Some(found) } = operation else { return true };
+            let key = index(key);
+            let is_written = |value: &Value| {
+                self.history.initial() == Some(value)
+                    || (0..self.history.len()).any(|number| self.writes(number).any(|it| it == (key, value)))
+            };
+            let is_single = |value: &Value| found.iter().filter(|other| *other == value).count() == 1;
+
+            let whole = &self.latest()[key];
+            let committed = found.iter().filter(|value| whole.contains(value));
+            (self.history.has_registers() || committed.zip(whole).all(|(one, other)| one == other))
+                && found.iter().all(|value| is_written(value) && is_single(value))
+        })
+    }
+
+    fn write(&self, list: &mut Vec<Value>, value: &Value) {
+        if self.history.has_registers() {
+            list.clear();
+        }
+        list.push(value.clone());
+    }
+
+    fn latest(&self) -> &State {
+        &self.states[self.commits.len()]
+    }
+
+    fn precedes(&self, one: usize, other: usize) -> bool {
+        precedes(self.history.transactions(), self.model.order, one, other)
+    }
+
+    fn operations(&self, number: usize) -> &'h [Operation] {
+        &self.history.transactions()[number].operations
+    }
+
+    fn writes(&self, number: usize) -> impl Iterator<Item = (usize, &'h Value)> + use<'h> {
+        self.operations(number).iter().filter_map(|operation| match operation {
+            Operation::Append { key, value } => Some((index(key), value)),
+            Operation::Read { .. } => None,
+        })
     }
 }

@@ -9,7 +9,7 @@ use synod_linearizability::{
     transactions::{AnomalyKind, Operation, Order, Report, Status, Transaction},
 };
 
-use super::{brute_force::BruteForce, random::READER};
+use super::{brute_force::precedes, random::READER};
 
 /// (from, to, kind of dependency).
 type Edge = (usize, usize, &'static str);
@@ -96,9 +96,9 @@ fn edges(transactions: &[Transaction]) -> Option<Vec<Edge>> {
     }
 
     for (kind, order) in [("process", Order::Session), ("realtime", Order::RealTime)] {
-        let brute_force = BruteForce { transactions, order };
         for from in 0..transactions.len() {
-            let later = (0..transactions.len()).filter(|&to| to != from && brute_force.precedes(from, to));
+            let later =
+                (0..transactions.len()).filter(|&to| to != from && precedes(transactions, order, from, to));
             edges.extend(later.map(|to| (from, to, kind)));
         }
     }

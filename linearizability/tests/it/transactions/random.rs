@@ -1,17 +1,20 @@
 //! Random small histories: the analysis against brute force, and its cycles against all cycles.
 //!
-//! Transactions append to two lists and read them. The verdicts are counted for each order, and bounds on the
-//! counts ensure that both verdicts occur.
+//! Transactions append to a few lists and read them, and every other history is then turned into one of
+//! registers. Bounds on the counts of the verdicts ensure that both occur for each model.
 use synod_linearizability::{
     Value,
     generate::Random,
     transactions::{
-        Level, Model, Operation, Order, Report, Status, Transaction, TransactionHistory, Verdict, check,
+        Gap, Level, Model, Operation, Order, Report, Status, Transaction, TransactionHistory, Verdict, check,
         generate::{Store, TransactionLoad},
     },
 };
 
-use super::{brute_force::BruteForce, naive, reads};
+use super::{
+    brute_force::{self, KEYS, State, index},
+    naive, reads,
+};
 
 /// How the reads of a random history come about.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -20,7 +23,9 @@ enum Reads {
     Serial,
     /// Each transaction from a snapshot.
     Snapshots,
-    /// Each read from wherever it likes.
+    /// Each read from an earlier state of its own choice.
+    Committed,
+    /// Each read from wherever it likes, and two appends may have changed places.
     Anywhere,
 }
 
@@ -29,12 +34,13 @@ pub(crate) const READER: u64 = 99;
 
 fn history(random: &mut Random) -> Vec<Transaction> {
     let count = 2 + random.below(4);
-    let mut next = [0_i64; 2];
+    let keys = 1 + random.below(KEYS as u64);
+    let mut next = [0_i64; KEYS];
     let mut transactions: Vec<Transaction> = Vec::new();
     for client in 0..count {
         let call = random.below(12);
-        let operations = (0..=random.below(3)).map(|_| {
-            let key = random.below(2) as usize;
+        let operations = (0..=random.below(5)).map(|_| {
+            let key = random.below(keys) as usize;
             if random.below(2) == 0 {
                 return Operation::read(key as i64, []);
             }
@@ -43,7 +49,7 @@ fn history(random: &mut Random) -> Vec<Transaction> {
         });
         let transaction = Transaction::called(client, call, operations.collect::<Vec<_>>());
         let end = call + random.below(6);
-        transactions.push(match random.below(12) {
+        transactions.push(match random.below(10) {
             0 => transaction.aborted(end),
             1 => transaction,
             _ => transaction.committed(end),
@@ -64,21 +70,22 @@ fn history(random: &mut Random) -> Vec<Transaction> {
         }
     }
 
-    let reads = [Reads::Serial, Reads::Snapshots, Reads::Anywhere][random.below(3) as usize];
+    let reads =
+        [Reads::Serial, Reads::Snapshots, Reads::Committed, Reads::Anywhere][random.below(4) as usize];
     let finals = fill(&mut transactions, reads, random);
     if random.below(4) == 0 {
         corrupt(&mut transactions, random);
     }
-    if random.below(3) > 0 {
-        let reads =
-            (0..2).map(|key| Operation::Read { key: (key as i64).into(), list: Some(finals[key].clone()) });
+    if random.below(2) == 0 {
+        let reads = (0..KEYS)
+            .map(|key| Operation::Read { key: (key as i64).into(), list: Some(finals[key].clone()) });
         transactions.push(Transaction::called(READER, 50, reads).committed(60));
     }
     transactions
 }
 
 /// Runs them in a random order, and returns the lists at the end.
-fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> [Vec<Value>; 2] {
+fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> State {
     let mut order: Vec<usize> = (0..transactions.len()).collect();
     for index in (1..order.len()).rev() {
         order.swap(index, random.below(index as u64 + 1) as usize);
@@ -94,8 +101,7 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
         Status::Aborted => random.below(6) == 0,
     });
 
-    let index = |key: &Value| if *key == Value::Number(0) { 0 } else { 1 };
-    let mut lists = [Vec::new(), Vec::new()];
+    let mut lists = State::default();
     let mut states = vec![lists.clone()];
     for &number in &order {
         for operation in &transactions[number].operations {
@@ -106,8 +112,13 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
         states.push(lists.clone());
     }
 
-    for (moment, &number) in order.iter().enumerate() {
-        let moment = if reads == Reads::Serial { moment } else { random.below(moment as u64 + 1) as usize };
+    if reads == Reads::Anywhere && lists[0].len() > 1 && random.below(2) == 0 {
+        let place = random.below(lists[0].len() as u64 - 1) as usize;
+        lists[0].swap(place, place + 1);
+    }
+
+    for (turn, &number) in order.iter().enumerate() {
+        let moment = if reads == Reads::Serial { turn } else { random.below(turn as u64 + 1) as usize };
         let mut seen = states[moment].clone();
         for operation in &mut transactions[number].operations {
             match operation {
@@ -115,6 +126,9 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
                 Operation::Read { key, list } if reads == Reads::Anywhere => {
                     let all = &lists[index(key)];
                     *list = Some(all[..random.below(all.len() as u64 + 1) as usize].to_vec());
+                }
+                Operation::Read { key, list } if reads == Reads::Committed => {
+                    *list = Some(states[random.below(turn as u64 + 1) as usize][index(key)].clone());
                 }
                 Operation::Read { key, list } => *list = Some(seen[index(key)].clone()),
             }
@@ -131,71 +145,115 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
     lists
 }
 
+fn lists_read(transactions: &mut [Transaction]) -> Vec<&mut Vec<Value>> {
+    let operations = transactions.iter_mut().flat_map(|transaction| &mut transaction.operations);
+    let lists = operations.filter_map(|operation| match operation {
+        Operation::Read { list, .. } => list.as_mut(),
+        Operation::Append { .. } => None,
+    });
+    lists.collect()
+}
+
 /// Makes one read say something else.
 fn corrupt(transactions: &mut [Transaction], random: &mut Random) {
-    let number = random.below(transactions.len() as u64) as usize;
-    for operation in &mut transactions[number].operations {
-        let Operation::Read { list: Some(list), .. } = operation else { continue };
-        match random.below(4) {
-            0 => list.reverse(),
-            1 => list.push(Value::Number(1 + random.below(4) as i64)),
-            2 => list.clear(),
-            _ => drop(list.pop()),
-        }
+    let mut lists = lists_read(transactions);
+    if lists.is_empty() {
         return;
     }
+    let list = lists.swap_remove(random.below(lists.len() as u64) as usize);
+    match random.below(6) {
+        0 => list.reverse(),
+        1 => list.clear(),
+        2 if !list.is_empty() => drop(list.remove(random.below(list.len() as u64) as usize)),
+        _ => list.push(Value::Number(1 + random.below(6) as i64)),
+    }
 }
 
-/// Counts of the histories by verdict.
-#[derive(Default, Debug)]
-struct Tally {
-    serializable: [u64; 3],
-    snapshot_isolated: [u64; 3],
-    not_found: u64,
-    cycles_compared: u64,
-}
-
-fn analyse(transactions: &[Transaction], tally: &mut Tally) {
-    let history = TransactionHistory::new(transactions.to_vec()).expect("a valid history");
-    let report = check(&history);
-    let text = || format!("{}{report:#?}", history.to_jsonl());
-    for (number, order) in Order::ALL.into_iter().enumerate() {
-        let brute_force = BruteForce { transactions, order };
-        let is_serializable = brute_force.is_serializable();
-        tally.serializable[number] += u64::from(is_serializable);
-        let verdict = report.verdict(Model { level: Level::Serializable, order });
-        assert_eq!(verdict.holds(), is_serializable, "{order:?} {}", text());
-        assert_eq!(verdict.is_violated(), !is_serializable, "{order:?} {}", text());
-
-        let is_isolated = is_serializable || brute_force.is_snapshot_isolated();
-        tally.snapshot_isolated[number] += u64::from(is_isolated);
-        match report.verdict(Model { level: Level::SnapshotIsolation, order }) {
-            Verdict::Holds => assert!(is_isolated, "{order:?} {}", text()),
-            Verdict::Violated(_) => assert!(!is_isolated, "{order:?} {}", text()),
-            Verdict::NoAnomalyFound => tally.not_found += 1,
+/// Lets each read find only the last value. In some histories values repeat, and 0 is also the initial one.
+fn on_registers(mut transactions: Vec<Transaction>, repeats: bool) -> TransactionHistory {
+    let shorten =
+        |value: &Value| if repeats { Value::Number(index(value) as i64 % 3) } else { value.clone() };
+    for list in lists_read(&mut transactions) {
+        *list = Vec::from_iter(list.last().map(shorten).or(repeats.then_some(Value::Number(0))));
+    }
+    for operation in transactions.iter_mut().flat_map(|transaction| &mut transaction.operations) {
+        if let Operation::Append { value, .. } = operation {
+            *value = shorten(value);
         }
     }
 
-    reads::agree(transactions, &report, text);
-    tally.cycles_compared += u64::from(naive::agrees(transactions, &report, text));
+    let history = TransactionHistory::of_registers(transactions).expect("a valid history");
+    if repeats { history.starting_with(0) } else { history }
 }
 
-#[test]
-#[ignore = "slow"]
-fn brute_force_agrees() {
-    let count = if cfg!(debug_assertions) { 2_000 } else { 100_000 };
-    let mut tally = Tally::default();
-    let mut random = Random::new(1);
-    for _ in 0..count {
-        analyse(&history(&mut random), &mut tally);
-    }
-    println!("{tally:?}");
+/// Counts of the histories by their verdict on one model.
+#[derive(Clone, Copy, Default, Debug)]
+struct Tally {
+    holds: u64,
+    violated: u64,
+    undecided: u64,
+}
 
-    let is_fair = |part: u64| (count / 10..count * 9 / 10).contains(&part);
-    assert!(tally.serializable.into_iter().chain(tally.snapshot_isolated).all(is_fair), "{tally:?}");
-    assert!(tally.serializable.is_sorted_by(|a, b| a > b), "{tally:?}");
-    assert!(tally.snapshot_isolated[0] > tally.serializable[0] + count / 200, "{tally:?}");
-    assert!(tally.cycles_compared > count / 5 && tally.not_found < count / 10, "{tally:?}");
+fn compare(history: &TransactionHistory, report: &Report, may_stay_open: bool, tallies: &mut [Tally]) {
+    for (model, tally) in Model::all().zip(tallies) {
+        let holds = brute_force::holds(history, model);
+        let text = || format!("{model}: by all orders {holds}\n{}{report:#?}", history.to_jsonl());
+        match report.verdict(model) {
+            Verdict::Holds => {
+                assert!(holds, "{}", text());
+                tally.holds += 1;
+            }
+            Verdict::Violated(kinds) => {
+                let is_shown =
+                    |&kind| model.proscribes(kind) && report.anomalies.iter().any(|it| it.kind == kind);
+                assert!(!holds && kinds.iter().all(is_shown), "{}", text());
+                tally.violated += 1;
+            }
+            Verdict::NoAnomalyFound => {
+                assert!(may_stay_open || !holds && report.gap(model) == Some(Gap::NoOrder), "{}", text());
+                tally.undecided += 1;
+            }
+        }
+    }
+}
+
+/// `SYNOD_HISTORIES=1000000` checks more histories.
+#[test]
+fn brute_force_agrees() {
+    let count = std::env::var("SYNOD_HISTORIES").map_or(2_000, |count| count.parse().expect("a number"));
+    let [mut lists, mut registers, mut repeated] = [[Tally::default(); 12]; 3];
+    let mut cycles_compared = 0;
+    let mut random = Random::new(1);
+    for number in 0..count {
+        let transactions = history(&mut random);
+        if number % 2 == 1 {
+            let repeats = number % 10 == 1;
+            let history = on_registers(transactions, repeats);
+            compare(
+                &history,
+                &check(&history),
+                repeats,
+                if repeats { &mut repeated } else { &mut registers },
+            );
+            continue;
+        }
+
+        let history = TransactionHistory::new(transactions).expect("a valid history");
+        let report = check(&history);
+        compare(&history, &report, false, &mut lists);
+        let text = || format!("{}{report:#?}", history.to_jsonl());
+        reads::agree(history.transactions(), &report, text);
+        cycles_compared += u64::from(naive::agrees(history.transactions(), &report, text));
+    }
+
+    for (number, model) in Model::all().enumerate() {
+        let [lists, registers, repeated] = [lists[number], registers[number], repeated[number]];
+        println!("{model}: lists {lists:?}, registers {registers:?}, with repeated values {repeated:?}");
+        // Read uncommitted forbids little.
+        let least = if model.level == Level::ReadUncommitted { count / 100 } else { count / 20 };
+        assert!([lists, registers].iter().all(|tally| tally.holds.min(tally.violated) >= least), "{model}");
+    }
+    assert!(cycles_compared > count / 20, "{cycles_compared}");
 }
 
 #[test]
@@ -210,7 +268,7 @@ fn what_a_store_promises_is_never_denied() {
         assert!(serial.anomalies.is_empty(), "{seed}: {:?}", serial.anomalies);
         let strong_isolation = Model { level: Level::SnapshotIsolation, order: Order::RealTime };
         let snapshots = of(Store::Snapshot);
-        assert!(!snapshots.verdict(strong_isolation).is_violated(), "{seed}: {:?}", snapshots.anomalies);
+        assert!(snapshots.verdict(strong_isolation).holds(), "{seed}: {:?}", snapshots.anomalies);
         skewed += u64::from(snapshots.verdict(Level::Serializable.into()).is_violated());
         assert!(of(Store::Careless).verdict(Level::SnapshotIsolation.into()).is_violated(), "{seed}");
     }

@@ -17,8 +17,10 @@ pub(super) struct Registers<'h> {
     /// guesses: the call of its first reader, that reader's return, and the usual duration after its own
     /// call.
     pub(super) moments: [Vec<u64>; 3],
-    /// Whether a value was written twice, so that its reads are ambiguous.
+    /// Whether a read found a value that was written twice, so that its writer is unknown.
     pub(super) is_ambiguous: bool,
+    /// Whether a committed transaction read a value that nobody wrote.
+    pub(super) has_committed_garbage: bool,
     pub(super) anomalies: Vec<Anomaly>,
 }
 
@@ -36,6 +38,10 @@ struct Write {
     transaction: u32,
     /// Whether this is its transaction's final write to the register.
     is_last: bool,
+    /// The place of the write among its transaction's operations.
+    place: usize,
+    /// Whether the value is written again, or is also the initial one, and so does not identify its writer.
+    is_repeated: bool,
 }
 
 /// A transaction's final write to a register.
@@ -54,6 +60,7 @@ impl<'h> Registers<'h> {
             is_live: Vec::new(),
             moments: Default::default(),
             is_ambiguous: false,
+            has_committed_garbage: false,
             anomalies: Vec::new(),
         };
         let numbers = registers.collect_writes();
@@ -108,7 +115,7 @@ impl<'h> Registers<'h> {
         let mut numbers = FastMap::<&Value, u32>::default();
         let mut latest = FastMap::<u32, (u32, &Value)>::default();
         for (number, transaction) in (0..).zip(self.history.transactions()) {
-            for operation in &transaction.operations {
+            for (place, operation) in transaction.operations.iter().enumerate() {
                 let name = operation.key();
                 let index = *numbers.entry(name).or_insert_with(|| {
                     let writes = FastMap::default();
@@ -125,9 +132,8 @@ impl<'h> Registers<'h> {
                 {
                     writes.get_mut(before).expect("it was written").is_last = false;
                 }
-                let other = writes.insert(value, Write { transaction: number, is_last: true });
-                // A value that is written twice, or is also the initial one, does not identify its writer.
-                self.is_ambiguous |= other.is_some() || self.history.initial() == Some(value);
+                let is_repeated = writes.contains_key(value) || self.history.initial() == Some(value);
+                writes.insert(value, Write { transaction: number, is_last: true, place, is_repeated });
             }
         }
         numbers
@@ -145,6 +151,7 @@ impl<'h> Registers<'h> {
                 let writes = &self.keys[numbers[key] as usize].writes;
                 // A writer that was read must have committed, so its own reads are followed too, once.
                 if let Some(write) = found.last().and_then(|value| writes.get(value))
+                    && !write.is_repeated
                     && self.history.transactions()[write.transaction as usize].status == Status::Unknown
                     && !std::mem::replace(&mut self.is_live[write.transaction as usize], true)
                 {
@@ -170,31 +177,28 @@ impl<'h> Registers<'h> {
         }
     }
 
-    /// Assigns each read of a live transaction to the version that it saw, or reports its anomaly.
+    /// Assigns each read of a live transaction to the version that it saw, or reports its anomalies.
     fn read(&mut self, numbers: &FastMap<&'h Value, u32>) {
+        let initial = self.history.initial();
+        let unless_initial = |value: Option<&'h Value>| value.filter(|&value| initial != Some(value));
         for reader in self.live().collect::<Vec<_>>() {
             // What the transaction knows of a register from its own operations.
             let mut own = FastMap::<u32, Option<&Value>>::default();
-            for operation in self.operations(reader) {
+            for (place, operation) in self.operations(reader).iter().enumerate() {
                 let index = numbers[operation.key()];
                 let found = match operation {
                     Operation::Append { value, .. } => {
-                        own.insert(index, Some(value));
+                        own.insert(index, unless_initial(Some(value)));
                         continue;
                     }
                     Operation::Read { list: None, .. } => continue,
-                    Operation::Read { list: Some(found), .. } => {
-                        found.last().filter(|&value| self.history.initial() != Some(value))
-                    }
+                    Operation::Read { list: Some(found), .. } => unless_initial(found.last()),
                 };
 
-                let known = own.insert(index, found);
-                if self.is_ambiguous {
-                    continue;
-                }
-                match (known, found) {
-                    (Some(known), _) if known == found => {}
-                    (Some(known), _) => {
+                match own.insert(index, found) {
+                    Some(known) if known == found => continue,
+                    // Read committed allows this, so the source of the new value is examined too.
+                    Some(known) => {
                         let (known, found) = (Held(known), Held(found));
                         let describe = |key| {
                             format!(
@@ -203,25 +207,42 @@ impl<'h> Registers<'h> {
                         };
                         self.add(AnomalyKind::Internal, [reader], describe, index);
                     }
-                    (None, None) => self.keys[index as usize].first_readers.push(reader),
-                    (None, Some(value)) => self.read_version(reader, index, value),
+                    None => {}
+                }
+
+                let key = &mut self.keys[index as usize];
+                match found {
+                    Some(value) => self.read_version(reader, place, index, value),
+                    None if initial.is_some_and(|value| key.writes.contains_key(value)) => {
+                        self.is_ambiguous = true
+                    }
+                    None => key.first_readers.push(reader),
                 }
             }
         }
     }
 
-    /// Records a read of another transaction's write.
-    fn read_version(&mut self, reader: u32, index: u32, value: &'h Value) {
+    /// Records a read of a written value. `place` is that of the read among its transaction's operations.
+    fn read_version(&mut self, reader: u32, place: usize, index: u32, value: &'h Value) {
         let shown = Held(Some(value));
-        let Some(&Write { transaction: writer, is_last }) = self.keys[index as usize].writes.get(value)
-        else {
+        let Some(&write) = self.keys[index as usize].writes.get(value) else {
+            self.has_committed_garbage |=
+                self.history.transactions()[reader as usize].status == Status::Committed;
             let describe = |key| format!("T{reader} read {shown} from {key}, which no transaction wrote");
             return self.add(AnomalyKind::GarbageRead, [reader], describe, index);
         };
 
+        let Write { transaction: writer, is_last, .. } = write;
+        if write.is_repeated {
+            self.is_ambiguous = true;
+            return;
+        }
         if writer == reader {
-            let describe = |key| format!("T{reader} read {shown} from {key} before it wrote it");
-            return self.add(AnomalyKind::FutureRead, [reader], describe, index);
+            if write.place > place {
+                let describe = |key| format!("T{reader} read {shown} from {key} before it wrote it");
+                self.add(AnomalyKind::FutureRead, [reader], describe, index);
+            }
+            return;
         }
         if !self.is_live[writer as usize] {
             let describe = |key| {

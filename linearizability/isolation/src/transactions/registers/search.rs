@@ -11,7 +11,7 @@ use std::{
 use crate::{
     Call, Model, Options, Value, check_model,
     hash::FastMap,
-    transactions::{Operation, Status, TransactionHistory},
+    transactions::{Operation, Order, Status, TransactionHistory},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,22 +28,17 @@ pub(super) enum Found {
 const MAX_STEPS: u64 = 2_000_000;
 const MAX_MEMORY: usize = 1 << 30;
 
-/// Returns an order that explains all reads and respects real time.
+/// Returns an order that explains all reads and respects sessions and real time.
 pub(super) fn in_real_time(history: &TransactionHistory, explain: bool, options: &Options) -> Found {
-    find(history, options.clone().explain(explain), |call, returned| (call, returned))
+    find(history, options.clone().explain(explain), Order::RealTime)
 }
 
 /// Returns an order that explains all reads.
 pub(super) fn in_any_order(history: &TransactionHistory, options: &Options) -> Found {
-    // All calls get the time 0 and all returns the time 1, so that all transactions are concurrent.
-    find(history, options.clone().explain(true), |_, returned| (0, returned.map(|_| 1)))
+    find(history, options.clone().explain(true), Order::Data)
 }
 
-fn find(
-    history: &TransactionHistory,
-    options: Options,
-    time: impl Fn(u64, Option<u64>) -> (u64, Option<u64>),
-) -> Found {
+fn find(history: &TransactionHistory, options: Options, order: Order) -> Found {
     let mut keys = FastMap::<&Value, u32>::default();
     // Zero stands for the initial value.
     let mut values = FastMap::<&Value, u32>::default();
@@ -74,11 +69,14 @@ fn find(
         }
 
         let is_committed = transaction.status == Status::Committed;
-        let (call, returned) = time(transaction.call, if is_committed { transaction.returned } else { None });
+        let (client, call, returned) = match order {
+            // All transactions are concurrent, so each needs a client of its own.
+            Order::Data => (u64::from(number), 0, Some(1)),
+            _ => (transaction.client, transaction.call, transaction.returned),
+        };
+        let returned = if is_committed { returned.map(|at| (at, ())) } else { None };
         numbers.push(number);
-        // Each transaction gets its own client, because sessions do not matter here.
-        let returned = returned.map(|at| (at, ()));
-        calls.push(Call { client: u64::from(number), call, op: Steps(steps.into()), returned });
+        calls.push(Call { client, call, op: Steps(steps.into()), returned });
     }
 
     let store = Store { keys: keys.len() };

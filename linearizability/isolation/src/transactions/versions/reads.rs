@@ -43,8 +43,8 @@ impl<'h> Own<'h> {
 struct Marks {
     /// An append of an aborted transaction.
     aborted: usize,
-    /// A transaction's append that comes after a later one of it.
-    reversed: usize,
+    /// An append that the list does not have after all earlier ones of its transaction.
+    early: usize,
 }
 
 /// Anomalies found so far: the first of each kind.
@@ -64,11 +64,6 @@ impl<'h> Versions<'h> {
     /// Returns the first anomaly of each kind; lists whose reads contradict each other are marked as broken.
     pub(crate) fn anomalies_of_reads(&mut self) -> Vec<Anomaly> {
         let marks: Vec<Marks> = self.lists.iter().map(|list| self.marks(list)).collect();
-        // A list has no valid order if it has one transaction's appends in reverse.
-        for (list, marks) in self.lists.iter_mut().zip(&marks) {
-            list.is_broken |= marks.reversed < list.order.len();
-        }
-
         let mut own = vec![Own::default(); self.lists.len()];
         let mut broken = Vec::new();
         let mut found = Found { anomalies: Vec::new() };
@@ -99,11 +94,7 @@ impl<'h> Versions<'h> {
                         check_internal(list, reader, read, own, &mut found);
                         own.record_read(list, read);
                     }
-                    Operation::Read { list: None, .. } => {
-                        // The result is unknown, so later reads cannot be compared with what came before it.
-                        own.read = None;
-                        own.appended.clear();
-                    }
+                    Operation::Read { list: None, .. } => {}
                 }
             }
         }
@@ -118,18 +109,15 @@ impl<'h> Versions<'h> {
         let end = list.order.len();
         let aborted = list.writers.iter().position(|&writer| self.is_aborted(writer)).unwrap_or(end);
 
-        // Each writer's appends, in its own order, must have growing positions.
-        let mut reversed = end;
-        let mut furthest = FastMap::<u32, u32>::default();
+        let mut counts = FastMap::<u32, u32>::default();
         for (position, writer) in list.writers.iter().enumerate() {
-            let serial = list.appends[&list.order[position]].serial;
-            let before = furthest.entry(*writer).or_insert(serial);
-            if *before > serial {
-                reversed = reversed.min(position);
+            let count = counts.entry(*writer).or_default();
+            if list.appends[&list.order[position]].serial != *count {
+                return Marks { aborted, early: position };
             }
-            *before = serial.max(*before);
+            *count += 1;
         }
-        Marks { aborted, reversed }
+        Marks { aborted, early: end }
     }
 
     /// Checks a read that is a prefix of the order.
@@ -137,13 +125,13 @@ impl<'h> Versions<'h> {
         if read.len() > marks.aborted {
             self.report_aborted_read(list, reader, &read[marks.aborted], found);
         }
-        if read.len() > marks.reversed {
-            let value = &read[marks.reversed];
-            let writer = list.writers[marks.reversed];
+        if read.len() > marks.early {
+            let value = &read[marks.early];
+            let writer = list.writers[marks.early];
             found.add(AnomalyKind::IncompatibleOrder, &[reader, writer], || {
                 let key = Name(list.key);
                 let read = Shown(read);
-                format!("T{reader} read {key} as {read}, but T{writer} appended {value} before the others")
+                format!("T{reader} read {key} as {read}, but T{writer} appended another value before {value}")
             });
         }
         self.check_intermediate(list, reader, read, found);
