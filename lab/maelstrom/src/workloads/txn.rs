@@ -111,14 +111,10 @@ impl Workload for Txn {
                         anomaly.map_or(&[][..], |it| &it.transactions[..it.transactions.len().min(MAX_LISTED)]);
                     findings.violate(&kind, shown, &|| anomaly.map_or_else(|| kinds[0].name(), explain));
                 }
-                // Only the search over registers can give up. For lists, this verdict means that no read
-                // showed some appends' order.
-                Verdict::NoAnomalyFound if !self.has_lists => {
-                    findings
-                        .unknown
-                        .push(format!("the search for an order of writes that is {stronger} passed its limits"));
+                Verdict::Holds | Verdict::NoAnomalyFound => {
+                    let gap = report.gap(*stronger);
+                    findings.unknown.extend(gap.map(|gap| format!("{stronger} is not decided: {gap}")));
                 }
-                Verdict::Holds | Verdict::NoAnomalyFound => {}
             }
         }
         let strongest = report.strongest().into_iter().map(|model| model.name());
