@@ -57,16 +57,20 @@ fn standard_input_is_a_file() {
     ");
 }
 
-/// A file may fit two formats: the program says which one it chose, if the verdict depends on it.
+/// A file may fit two formats: the program asks which one it is, if the verdict depends on it.
 #[test]
-fn a_guess_that_counts_is_reported() {
+fn both_meanings_of_a_failed_swap_are_tried() {
     let dir = folder("lin-guess");
-    let log = "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n";
-    write_file(&dir, "old.log", log);
-    let output = exits(&dir, "lin old.log", 0);
-    assert_snapshot!(stdout(&output), @"old.log: 1 operation on cas-register: ✓ linearizable; 1 call: 1 succeeded (`:fail`), 0 failed, 0 unknown");
-    assert_snapshot!(stderr(&output), @"note: old.log: read as a log of etcd, where `:fail :cas` says that the register held something else; if it says that nothing happened, use --format jepsen");
-    assert_eq!(stderr(&synod(&dir, "lin --format etcd old.log")), "");
+    let call = |end: &str, function: &str, value: &str| {
+        [":invoke", end].map(|kind| format!("INFO  jepsen.util - 0\t{kind}\t:{function}\t{value}\n")).concat()
+    };
+    for (swap, found, code) in [("[3 2]", "1", 0), ("[3 2]", "2", 1), ("[1 2]", "1", 2)] {
+        let log = call(":ok", "write", "1") + &call(":fail", "cas", swap) + &call(":ok", "read", found);
+        write_file(&dir, "old.log", log);
+        assert_eq!(stderr(&exits(&dir, "lin old.log", code)).contains("--format jepsen"), code == 2);
+    }
+    exits(&dir, "lin old.log --format jepsen", 0);
+    exits(&dir, "lin old.log --format etcd", 1);
 }
 
 #[test]
@@ -207,9 +211,8 @@ fn the_output_names_who_may_release_a_lock() {
     let release = r#""f":"release","owner":"b""#;
     write_sequential_history(&dir.join("stolen.jsonl"), &[taken, (release, "true")]);
     write_sequential_history(&dir.join("kept.jsonl"), &[taken, (release, "false")]);
-    let stolen = synod(&dir, "lin stolen.jsonl");
-    has(&stdout(&stolen), "✓");
-    assert_snapshot!(stderr(&stolen), @"note: stolen.jsonl: a client released the lock without holding it, which `lock` allows; --model fenced-lock does not");
+    fails(&dir, "lin stolen.jsonl", 2, "pass --model lock if anybody may release it");
+    exits(&dir, "lin stolen.jsonl --model lock", 0);
     assert_snapshot!(stdout(&synod(&dir, "lin kept.jsonl")), @r#"
     kept.jsonl: 2 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock; still sequential
       line 1: client 0: acquire("a") → true [0, 1]

@@ -69,6 +69,16 @@ fn drains_that_overlap_leave_the_queue_empty_too() {
     }
 }
 
+#[test]
+fn drains_that_overlap_keep_the_order_of_the_queue() {
+    let dir = folder("lin-drain-order");
+    for (second, taken, code) in [(2, "[1 2]", 0), (2, "[2 1]", 1), (1, "[1 1]", 3)] {
+        let rows = format!("0,enq,1,1,2\n0,enq,{second},3,4\n1,drain,{taken},5,7\n2,drain,[],6,8");
+        write_file(&dir, "csv", format!("client,op,value,start,end\n{rows}"));
+        prints(&dir, "lin csv", code);
+    }
+}
+
 /// `set` and `set-full`: lost, stale, unexpected and duplicated elements, and a set that is never read.
 #[test]
 fn sets() {

@@ -48,9 +48,7 @@ fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
 #[track_caller]
 fn check(dir: &Path, text: &str, flags: &str, code: i32) -> String {
     write_file(dir, "h", text);
-    let is_default = text.contains(":txn") && !flags.contains("--consistency");
-    let model = if is_default { "--consistency strict-serializable" } else { "" };
-    output_of(dir, &format!("lin h {model} {flags}"), code)
+    output_of(dir, &format!("lin h {flags}"), code)
 }
 
 #[test]

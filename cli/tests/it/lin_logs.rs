@@ -108,10 +108,16 @@ fn an_initial_nil_is_no_value_unless_it_is_found_as_a_text() {
 }
 
 #[test]
-fn a_pass_that_says_little_gets_a_note() {
+fn a_pass_that_says_little_is_no_pass() {
     let dir = folder("lin-weak-pass");
-    write_file(&dir, "h", "client,op,value,start,end\n1,write,a,1,2\n2,write,b,3,4\n3,read,a,5,6\n");
-    says(&dir, "lin h --column start=start_us --column end=end_ms", 0, "every call overlaps every other");
+    let rows: String = (1..=20).map(|time| format!("{time},write,a,{time},{time}\n")).collect();
+    write_file(&dir, "h", format!("client,op,value,start,end\n{rows}0,read,a,21,21\n"));
+    exits(&dir, "lin h", 0);
+    says(&dir, "lin h --column start=start_us --column end=end_ms", 3, "every call overlaps every other");
+    let rows: String = (1..=20).map(|client| format!("{client},write,a,1,1\n")).collect();
+    write_file(&dir, "h", format!("client,op,value,start,end\n{rows}0,read,a,2,2\n"));
+    says(&dir, "lin h", 3, "log microseconds or nanoseconds");
+
     for client in ["a", "b"] {
         write_file(
             &dir,
@@ -119,7 +125,10 @@ fn a_pass_that_says_little_gets_a_note() {
             format!("client,op,value,start,end\n{client},write,v,1,2\n{client},read,v,3,4\n"),
         );
     }
-    says(&dir, "lin a b", 0, "files are checked separately");
+    write_file(&dir, "idle", "");
+    assert_eq!(stdout(&exits(&dir, "lin a b", 2)), "");
+    says(&dir, "lin a idle b", 2, "files are checked separately");
+    assert_eq!(stdout(&exits(&dir, "lin a b a", 0)).matches('✓').count(), 3);
     assert_eq!(stderr(&exits(&dir, "lin a a", 0)), "");
 }
 

@@ -65,7 +65,7 @@ fn histories_of_version_0_1_are_judged_as_they_were() {
     let result = prints(&dir, "lin raft.history.jsonl 2pc.history.jsonl", 0);
     let lines: Vec<&str> = result.lines().collect();
     assert_snapshot!(lines[0], @"raft.history.jsonl: 22 operations on kv: ✓ linearizable; 22 calls: 22 succeeded (with a response), 0 failed, 0 unknown");
-    assert_snapshot!(lines[1], @"2pc.history.jsonl: 23 transactions on 12 keys: ✓ serializable; and strict-serializable; 23 calls: 21 succeeded (`true`), 2 failed (`false`), 0 unknown");
+    assert_snapshot!(lines[1], @"2pc.history.jsonl: 23 transactions on 12 keys: ✓ strict-serializable; 23 calls: 21 succeeded (`true`), 2 failed (`false`), 0 unknown");
 }
 
 /// The beginning of a trace of each algorithm: its configuration, and its steps.

@@ -2,7 +2,7 @@
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::{exits, folder, json_of, prints, usage_errors, write_file};
+use crate::{exits, folder, json_of, prints, says, usage_errors, write_file};
 
 const LOST_UPDATE: &str = r#"{"client":1,"call":0,"return":10,"txn":[["r","x",[]],["append","x",1]],"ok":true}
 {"client":2,"call":0,"return":10,"txn":[["r","x",[]],["append","x",2]],"ok":true}
@@ -31,7 +31,7 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
     write_file(&dir, "good.jsonl", LOST_UPDATE.lines().next().expect("a line"));
     let output_for = |line: &str, code: i32| prints(&dir, line, code);
     let lost =
-        "lost.jsonl: 3 transactions on 1 key: ✗ not serializable: G-single; still strong-read-committed
+        "lost.jsonl: 3 transactions on 1 key: ✗ not strict-serializable: G-single; still strong-read-committed
   G-single: T0 → T1 → T0
     T0 appended 1 to x, and T1 appended 2 next
     T1 read x as [] before T0 appended 1
@@ -39,8 +39,8 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
     T1, line 2: read x [], append x 2
   3 calls: 3 succeeded (`true`), 0 failed, 0 unknown
 ";
-    let stale = "stale.edn: 2 transactions on 1 key: ✓ serializable; and strong-read-committed, \
-                 strong-session-serializable
+    let stale = "stale.edn: 2 transactions on 1 key: ✗ not strict-serializable: G-single-realtime; still \
+                 strong-read-committed, strong-session-serializable
   G-single-realtime: T0 → T1 → T0
     T0 had returned at 2 before T1 was called at 3
     T1 read x as [] before T0 appended 1
@@ -51,24 +51,17 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
     assert_eq!(output_for("lin lost.jsonl stale.edn", 1), format!("{lost}{stale}"));
     assert_eq!(
         output_for("lin good.jsonl", 0),
-        "good.jsonl: 1 transaction on 1 key: ✓ serializable; and strict-serializable; 1 call: 1 succeeded (`true`), 0 failed, 0 unknown\n"
+        "good.jsonl: 1 transaction on 1 key: ✓ strict-serializable; 1 call: 1 succeeded (`true`), 0 failed, 0 unknown\n"
     );
-    output_for("lin stale.edn", 0);
-    output_for("lin stale.edn --consistency strict-serializable", 1);
+    output_for("lin stale.edn", 1);
+    output_for("lin stale.edn --consistency serializable", 0);
     output_for("lin lost.jsonl --consistency strong-read-committed", 0);
-    let skew = output_for("lin skew.jsonl --consistency snapshot-isolation", 0);
-    assert_snapshot!(skew, @"
-    skew.jsonl: 2 transactions on 3 keys: ✓ no anomaly found against snapshot-isolation, strong-snapshot-isolation (no read shows the order of 2 appends to 1 key)
-      G2: T0 → T1 → T0
-        T0 read x as [] before T1 appended 1
-        T1 read y as [] before T0 appended 1
-        T0, line 1: read x [], append y 1, append z 1
+    assert_snapshot!(output_for("lin skew.jsonl --consistency snapshot-isolation", 1), @"
+    skew.jsonl: 2 transactions on 3 keys: ✗ not snapshot-isolation: write-conflict; still strong-read-committed
+      write-conflict
+        T1 and T0 both appended to z, so one must commit before the other begins; no order of the appends that were not read allows that
         T1, line 2: read y [], append x 1, append z 2
-      2 calls: 2 succeeded (`true`), 0 failed, 0 unknown
-    ");
-    let skew = output_for("lin skew.jsonl", 1);
-    assert_snapshot!(skew, @"
-    skew.jsonl: 2 transactions on 3 keys: ✗ not serializable: G2; no anomaly found against strong-snapshot-isolation (no read shows the order of 2 appends to 1 key)
+        T0, line 1: read x [], append y 1, append z 1
       G2: T0 → T1 → T0
         T0 read x as [] before T1 appended 1
         T1 read y as [] before T0 appended 1
@@ -78,13 +71,39 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
     ");
 }
 
+/// Completions alone show no real time, and without processes no sessions either.
+#[test]
+fn a_history_without_calls_is_checked_as_far_as_it_can_be() {
+    let dir = folder("transactions-completions");
+    let history = |process: &str, kind: &str, found: &str| {
+        let end = |kind, operation: &str| format!("{{{process} :type :{kind} :value [{operation}]}}\n");
+        end(kind, "[:append :x 1]") + &end("ok", &format!("[:r :x [{found}]]"))
+    };
+    for (text, flags, code, expected) in [
+        (history(":process 1", "ok", "1"), "", 3, "pass --consistency strong-session-serializable"),
+        (history(":process 1", "info", "1"), "--consistency strong-session-serializable", 0, "✓"),
+        (history(":process 1", "fail", "1"), "", 1, "G1a"),
+        (history(":process 1", "ok", ""), "", 1, "G-single-process"),
+        (
+            history("", "ok", ""),
+            "--consistency strong-session-serializable",
+            3,
+            "pass --consistency serializable",
+        ),
+        (history("", "ok", ""), "--consistency serializable", 0, "✓"),
+    ] {
+        write_file(&dir, "h", text);
+        says(&dir, &format!("lin h {flags}"), code, expected);
+    }
+}
+
 #[test]
 fn json_has_every_model() {
     let dir = folder("transactions-json");
     write_file(&dir, "lost.jsonl", LOST_UPDATE);
     let document = json_of(&exits(&dir, "lin --json lost.jsonl", 1));
     let file = &document["files"][0];
-    assert_eq!((&file["verdict"], &file["consistency"]), (&json!("violated"), &json!("serializable")));
+    assert_eq!((&file["verdict"], &file["consistency"]), (&json!("violated"), &json!("strict-serializable")));
     assert_eq!(file["models"].as_object().expect("an object").len(), 12);
     assert_eq!(file["models"]["strong-read-committed"], "holds");
     assert_eq!(file["models"]["snapshot-isolation"], "violated");

@@ -20,7 +20,7 @@ mod worker;
 pub(crate) use input::text_of;
 
 use std::{
-    collections::HashSet,
+    collections::BTreeSet,
     io::{self, Write, stdout},
     path::{Path, PathBuf},
 };
@@ -78,29 +78,10 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
 }
 
 fn print_notes(args: &LinArgs, reports: &[FileReport]) {
-    let guessed: Vec<_> = args.files.iter().zip(reports).filter(|(_, report)| report.is_guessed).collect();
-    if let Some(((first, _), others)) = guessed.split_first() {
-        let others = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
-        eprintln!(
-            "note: {}{others}: read as a log of etcd, where `:fail :cas` says that the register held something else; if it says \
-             that nothing happened, use --format jepsen",
-            first.display()
-        );
-    }
-
     for (path, report) in args.files.iter().zip(reports) {
         for note in &report.notes {
             eprintln!("note: {}: {note}", path.display());
         }
-    }
-
-    // The files may be the parts of one history, each written by one client.
-    let clients: HashSet<_> = reports.iter().filter_map(|report| report.only_client.as_ref()).collect();
-    if reports.len() > 1 && clients.len() == reports.len() {
-        eprintln!(
-            "note: each file has a single, different client, and files are checked separately; if the clients shared a store, join \
-             the files into one"
-        );
     }
 
     if let (Some(page), [FileReport { has_page: true, .. }]) = (&args.html, reports) {
@@ -109,7 +90,7 @@ fn print_notes(args: &LinArgs, reports: &[FileReport]) {
 }
 
 /// All that is printed about one file. A worker sends it to its parent.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct FileReport {
     exit: Exit,
     /// The beginning of the verdict's line, or the reason why the file is refused.
@@ -118,8 +99,8 @@ struct FileReport {
     details: String,
     json: Value,
     notes: Vec<String>,
-    is_guessed: bool,
-    only_client: Option<String>,
+    /// The names of the clients that got a response.
+    clients: BTreeSet<String>,
     has_page: bool,
 }
 
@@ -133,10 +114,19 @@ impl FileReport {
             details: String::new(),
             json: json!({ "verdict": "unknown", "unknown": unknown, "file": path.display().to_string() }),
             notes: args.html.iter().map(|page| format!("{} was not written", page.display())).collect(),
-            is_guessed: false,
-            only_client: None,
+            clients: BTreeSet::new(),
             has_page: false,
         }
+    }
+
+    /// Returns the report on a file that may have only some of the clients of a history.
+    fn of_part(path: &Path, args: &LinArgs) -> FileReport {
+        let refusal = Refusal::Unsuitable(
+            "no two of the files have a client in common, and files are checked separately; if the clients shared a store, \
+             join the files into one, and otherwise call synod once for each",
+        );
+        FileResult { path: path.to_owned(), judgement: Err(refusal), notes: Notes::default() }
+            .report(args, "")
     }
 }
 
@@ -151,8 +141,6 @@ struct FileResult {
 /// Remarks about how a file was read, which are printed after the verdicts.
 #[derive(Debug, Default)]
 struct Notes {
-    /// Whether its format is a guess that could change the verdict.
-    is_guessed: bool,
     /// The columns of a table that were ignored.
     unread_columns: Vec<String>,
     /// How many lines `--skip` left out.
@@ -169,14 +157,16 @@ enum CheckedHistory {
 }
 
 /// Checks the files one after the other, since each check uses all cores. Text output is printed as soon as a
-/// file is done.
+/// file is done, unless the files so far may be the parts of one history.
 fn check_files(args: &LinArgs) -> io::Result<Vec<FileReport>> {
     let template = "{bar:30} {pos} of {len} histories, {msg}, eta {eta}";
     let bar =
         if args.json { ProgressBar::hidden() } else { progress_bar(Some(args.files.len() as u64), template) };
 
     let mut worker = Worker::start(0)?;
-    let mut reports = Vec::new();
+    let mut reports: Vec<FileReport> = Vec::new();
+    let mut clients = BTreeSet::new();
+    let mut may_be_parts = args.files.len() > 1;
     for (index, path) in args.files.iter().enumerate() {
         bar.set_message(synod_cli_shell::terminal::escape(&path.to_string_lossy()).into_owned());
         if worker.has_ended {
@@ -185,7 +175,11 @@ fn check_files(args: &LinArgs) -> io::Result<Vec<FileReport>> {
         }
 
         let mut report = worker.verdict(args, index);
-        if args.json {
+        if may_be_parts && !report.clients.iter().all(|client| clients.insert(client.clone())) {
+            may_be_parts = false;
+            bar.suspend(|| print_finished(args, &reports));
+        }
+        if args.json || may_be_parts {
             report = worker.with_hints(args, report);
         } else {
             // The bar would be drawn into a line that is not finished.
@@ -195,7 +189,27 @@ fn check_files(args: &LinArgs) -> io::Result<Vec<FileReport>> {
         bar.inc(1);
     }
     bar.finish_and_clear();
+
+    if may_be_parts {
+        if reports.iter().filter(|report| !report.clients.is_empty()).count() > 1 {
+            for (path, report) in args.files.iter().zip(&mut reports) {
+                if !report.clients.is_empty() {
+                    *report = FileReport::of_part(path, args);
+                }
+            }
+        }
+        print_finished(args, &reports);
+    }
     Ok(reports)
+}
+
+/// Prints the reports that were held back.
+fn print_finished(args: &LinArgs, reports: &[FileReport]) {
+    if !args.json {
+        for (path, report) in args.files.iter().zip(reports) {
+            print_report(path, report.clone(), |report| report);
+        }
+    }
 }
 
 /// Prints the verdict at once, and the rest of the report when `with_hints` has completed it.
@@ -275,9 +289,6 @@ fn check_text(
     options: &Options,
     notes: &mut Notes,
 ) -> Result<CheckedHistory, Refusal> {
-    // An etcd log looks like a log of an older Jepsen. In the first, a failed `cas` found another value; in
-    // the second, it says nothing about the register.
-    notes.is_guessed = args.format.is_none() && Format::of(text) == Format::Etcd && has_failed_swap(text);
     if let Some(what) = other_file(text) {
         return Err(Refusal::Unsuitable(what));
     }
@@ -297,10 +308,6 @@ fn check_text(
         notes.unread_columns.retain(|name| !declared.declares(name));
         values::check_each_reading(path, text, args, options).map(CheckedHistory::Operations)
     }
-}
-
-fn has_failed_swap(text: &str) -> bool {
-    text.lines().any(|line| line.contains(":fail") && line.contains(":cas"))
 }
 
 /// Describes a file that `synod` wrote and that holds neither operations nor transactions.
@@ -391,14 +398,17 @@ impl FileResult {
             details,
             json: if args.json { self.json() } else { Value::Null },
             notes: self.notes(),
-            is_guessed: self.notes.is_guessed,
-            only_client: operations.and_then(|found| found.only_client.clone()),
+            clients: match &self.judgement {
+                Ok(CheckedHistory::Operations(found)) => found.clients.clone(),
+                Ok(CheckedHistory::Transactions(found)) => found.clients(),
+                Err(_) => BTreeSet::new(),
+            },
             has_page: operations.is_some_and(|found| found.has_page()),
         }
     }
 
     fn notes(&self) -> Vec<String> {
-        let Notes { unread_columns, skipped, .. } = &self.notes;
+        let Notes { unread_columns, skipped } = &self.notes;
         let mut notes = Vec::new();
         if *skipped > 0 {
             notes.push(format!("--skip left out {}", styles::count(*skipped as u64, "line")));

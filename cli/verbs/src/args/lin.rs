@@ -72,13 +72,13 @@ pub(crate) struct LinArgs {
     /// monotonic-reads, monotonic-writes, writes-follow-reads. For transactions: read-uncommitted,
     /// read-committed, snapshot-isolation, serializable, strict-serializable; the first four also take the
     /// prefix strong-session- or strong- [default: linearizable, and the weaker models if that fails;
-    /// serializable for transactions]
+    /// strict-serializable for transactions]
     #[arg(long, value_name = "C")]
     pub consistency: Option<RequestedModel>,
 
     /// The file format [default: detected]: jsonl, jepsen, etcd, porcupine-kv. `etcd` is Porcupine's copy of
     /// Jepsen's etcd logs, where `:fail :cas` means that the comparison failed; in `jepsen` it means that
-    /// nothing happened
+    /// nothing happened. By default both are tried
     #[arg(long, value_name = "FORMAT")]
     pub format: Option<Format>,
 

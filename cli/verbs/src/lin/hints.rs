@@ -130,25 +130,11 @@ fn other_lock(history: &History, violation: &Violation, options: &Options) -> Op
     }
 }
 
-/// Notes that a client released a lock that it did not hold, which a plain lock allows.
-pub(super) fn on_owners(history: &History, options: &Options) -> Option<String> {
-    let is_lock = history.data_type() == DataType::Lock;
+/// Returns whether a lock's history would be wrong if only its owner could release it.
+pub(super) fn depends_on_owners(history: &History, options: &Options) -> bool {
     let fenced = HistoryBuilder::default().data_type(DataType::FencedLock);
-    let is_broken = || is_linearizable(history.operations(), fenced, options) == Some(false);
-    (is_lock && is_broken()).then(|| {
-        "a client released the lock without holding it, which `lock` allows; --model fenced-lock does not"
-            .to_owned()
-    })
-}
-
-/// Notes that the times order no two operations, as happens if ends are read in a larger unit than starts.
-pub(super) fn on_overlap(history: &History) -> Option<String> {
-    let ends = || history.operations().filter_map(|operation| Some(operation.returned?.at));
-    let first_end = ends().min()?;
-    // Two calls often overlap by design.
-    (history.operations().all(|operation| operation.call <= first_end) && ends().count() > 2).then(|| {
-        "every call overlaps every other, which may hide a violation; check the time columns and their units".to_owned()
-    })
+    history.data_type() == DataType::Lock
+        && is_linearizable(history.operations(), fenced, options) == Some(false)
 }
 
 /// Checks the history up to the blamed response with the settings of `other`. Later responses count as

@@ -2,7 +2,7 @@
 //!
 //! Before a verdict is given, two ambiguities are ruled out: status words whose meaning is unknown
 //! (`refuse_unfamiliar_words`), and ignored columns that may be part of the key (`KeySplits`).
-use std::{fs, path::Path};
+use std::{collections::BTreeSet, fs, path::Path};
 
 use serde_json::{Value, json};
 use synod_lab_core::styles;
@@ -30,22 +30,22 @@ pub(crate) struct Judgement {
     history: Option<History>,
     finding: OperationsVerdict,
     pub(super) tally: Tally,
-    /// The name of the client, if there is only one.
-    pub(super) only_client: Option<String>,
+    /// The names of the clients that got a response.
+    pub(super) clients: BTreeSet<String>,
     /// The lines below the verdict: the counterexample and the weaker models, or what to do about an
     /// undecided history.
     pub(super) detail_lines: Vec<String>,
     /// The lines of the operations of a violation.
     lines: Vec<usize>,
-    /// Notes for the user about how the history was recorded, such as coarse time stamps.
+    /// Notes for the user about how the history was recorded, which cannot change the verdict.
     pub(super) remarks: Vec<String>,
 }
 
 /// The model that was checked, and the verdict.
 #[derive(Debug)]
 enum OperationsVerdict {
-    /// There was nothing to check, for this reason.
-    Nothing(&'static str),
+    /// A pass would say nothing, for this reason.
+    Nothing(String),
     /// The verdict on linearizability. If it does not hold and the user named no model, there are also the
     /// verdicts on weaker models.
     Linearizability(Verdict, Option<Weaker>),
@@ -98,22 +98,39 @@ impl Judgement {
             _ => {}
         }
 
-        let overdraft = match finding {
+        let mut unmodelled = match finding {
             OperationsVerdict::Linearizability(..) if finding.exit() != Exit::Violated => {
                 responses::negative_balance(&history, args.negative_balances)?
             }
             _ => None,
         };
-        // Hints and weaker models use the bank's model, which allows an overdraft. They are skipped if an
-        // overdraft is the violation.
-        let wants_hints = overdraft.is_none();
-        if let Some(violation) = overdraft {
+        if let OperationsVerdict::Linearizability(Verdict::Linearizable { .. }, _) = finding {
+            match responses::reversed_drain(&history) {
+                Ok(violation) => unmodelled = unmodelled.or(violation),
+                Err(why) => finding = OperationsVerdict::Nothing(why.to_owned()),
+            }
+        }
+        // Hints and weaker models would not see an overdraft or a reversed drain, so they are skipped then.
+        let wants_hints = unmodelled.is_none();
+        if let Some(violation) = unmodelled {
             finding = OperationsVerdict::Linearizability(Verdict::NotLinearizable(Box::new(violation)), None);
         }
         if finding.exit() == Exit::Holds
             && let Some(why) = responses::nothing_to_check(&history)
         {
-            finding = OperationsVerdict::Nothing(why);
+            finding = OperationsVerdict::Nothing(why.to_owned());
+        }
+        if let OperationsVerdict::Linearizability(verdict @ Verdict::Linearizable { .. }, _) = &finding {
+            if args.model.is_none() && hints::depends_on_owners(&history, options) {
+                return Err(Refusal::Ambiguous(
+                    "a client released the lock without holding it; pass --model lock if anybody may release it, or \
+                     --model fenced-lock if only its owner may"
+                        .to_owned(),
+                ));
+            }
+            if let Some(why) = history.remark_on_times(verdict) {
+                finding = OperationsVerdict::Nothing(why);
+            }
         }
 
         if let (Some(page), OperationsVerdict::Linearizability(verdict, _)) = (&args.html, &finding) {
@@ -144,13 +161,13 @@ impl Judgement {
         }
 
         let lines = numbers.iter().map(|&number| history.line(number)).collect();
-        let mut remarks = remarks(&history, &finding, args.model.is_some(), options);
+        let mut remarks = remarks(&history, &finding);
         remarks.extend(on_keys);
         remarks.extend(outcomes::unused(&tally, &args.outcome));
         Ok(Judgement {
             data_type: history.data_type(),
             operations: history.len(),
-            only_client: only_client(&history),
+            clients: if args.files.len() > 1 { clients(&history) } else { BTreeSet::new() },
             history: wants_hints.then_some(history),
             tally,
             finding,
@@ -287,21 +304,14 @@ fn refuse_unfamiliar_words(
     Err(outcomes::refusal(tally, &args.outcome))
 }
 
-/// Returns the client that got all responses. Unanswered calls do not count, since a reader may give them
-/// clients of their own.
-fn only_client(history: &History) -> Option<String> {
+/// Unanswered calls do not count, since a reader may give them clients of their own.
+fn clients(history: &History) -> BTreeSet<String> {
     let answered = history.operations().filter(|operation| operation.returned.is_some());
-    let mut names = answered.map(|operation| history.client_name(operation.client));
-    let first = names.next()?;
-    names.all(|name| name == first).then_some(first)
+    let numbers: BTreeSet<u64> = answered.map(|operation| operation.client).collect();
+    numbers.into_iter().map(|client| history.client_name(client)).collect()
 }
 
-fn remarks(
-    history: &History,
-    finding: &OperationsVerdict,
-    is_type_given: bool,
-    options: &Options,
-) -> Vec<String> {
+fn remarks(history: &History, finding: &OperationsVerdict) -> Vec<String> {
     let left_out = match history.lines_left_out() {
         0 => None,
         1 => Some("1 line was left out, because it is not an operation".to_owned()),
@@ -309,21 +319,14 @@ fn remarks(
     };
 
     let on_times = match finding {
-        OperationsVerdict::Linearizability(verdict @ Verdict::Linearizable { .. }, _) => {
-            history.remark_on_times(verdict).or_else(|| hints::on_overlap(history))
-        }
-        OperationsVerdict::Linearizability(verdict, _) => history.remark_on_times(verdict),
-        _ => None,
-    };
-    let on_owners = match finding {
-        OperationsVerdict::Linearizability(Verdict::Linearizable { .. }, _) if !is_type_given => {
-            hints::on_owners(history, options)
+        OperationsVerdict::Linearizability(verdict @ Verdict::Unknown { .. }, _) => {
+            history.remark_on_times(verdict)
         }
         _ => None,
     };
 
     let on_answers = history.remarks_on_answers().iter().cloned();
-    left_out.into_iter().chain(on_answers).chain(on_times).chain(on_owners).collect()
+    left_out.into_iter().chain(on_answers).chain(on_times).collect()
 }
 
 /// An empty history is not checked, so that a broken recorder does not make a store look correct.
@@ -341,13 +344,16 @@ fn find(
     options: &Options,
 ) -> (OperationsVerdict, Option<usize>) {
     if history.is_empty() && !history.tally().is_empty() {
-        return (OperationsVerdict::Nothing("no operation succeeded"), None);
+        return (OperationsVerdict::Nothing("no operation succeeded".into()), None);
     }
     if history.is_empty() {
-        return (OperationsVerdict::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }), None);
+        return (
+            OperationsVerdict::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }.into()),
+            None,
+        );
     }
     if history.operations().all(|operation| operation.returned.is_none()) {
-        return (OperationsVerdict::Nothing(NOTHING_ANSWERED), None);
+        return (OperationsVerdict::Nothing(NOTHING_ANSWERED.into()), None);
     }
 
     let options = options.clone();

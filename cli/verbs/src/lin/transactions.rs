@@ -1,5 +1,5 @@
 //! Checks histories of transactions: which isolation levels hold, and which anomalies rule out the others.
-use std::fmt::Write as _;
+use std::{collections::BTreeSet, fmt::Write as _};
 
 use serde_json::{Map, Value, json};
 use synod_lab_core::styles;
@@ -7,7 +7,8 @@ use synod_linearizability::{
     Format, KeyColumns, Options, Value as Datum,
     outcomes::{Ending, Evidence, Tally},
     transactions::{
-        Anomaly, Level, Model, Operation, Report, Status, TransactionHistory, Verdict, check_within,
+        Anomaly, Gap, Level, Model, Operation, Order, Report, Status, TransactionHistory, Verdict,
+        check_within,
     },
 };
 
@@ -31,7 +32,7 @@ pub(crate) struct Judgement {
 }
 
 impl Judgement {
-    /// Checks one model, serializability by default, and also reports which others hold. Registers start with
+    /// Checks one model, strict serializability by default as in Elle, and also reports which others hold. Registers start with
     /// `initial`, if that is given.
     ///
     /// # Errors
@@ -48,7 +49,7 @@ impl Judgement {
         if let Some(initial) = initial {
             history = history.starting_with(initial);
         }
-        let model = model.unwrap_or(Level::Serializable.into());
+        let model = model.unwrap_or(Model::STRICT_SERIALIZABLE);
         let check_split = |parts: &[u64], options: &Options| {
             let split = history.split(parts)?;
             Some(exit(&split, &check_within(&split, options), model))
@@ -78,54 +79,45 @@ impl Judgement {
     /// Formats the verdict on the requested model, and then the strongest other models that hold.
     fn verdict(&self) -> String {
         let model = self.model;
-        let others = self.report.strongest().into_iter().filter(|&other| other != model);
-        let (unproven, certain): (Vec<Model>, Vec<Model>) =
-            others.partition(|&other| self.report.verdict(other) == Verdict::NoAnomalyFound);
         let verdict = self.report.verdict(model);
-
-        let mut parts = match &verdict {
-            Verdict::Holds => vec![format!("✓ {model}")],
-            // For registers this means that the search gave up, so it gets no tick. For lists, all that the
-            // reads reveal was checked.
-            Verdict::NoAnomalyFound if self.history.has_registers() => {
-                vec![self.not_found(&[&[model], &unproven[..]].concat())]
-            }
-            Verdict::NoAnomalyFound => {
-                vec![format!("✓ {}", self.not_found(&[&[model], &unproven[..]].concat()))]
-            }
+        let mut text = match &verdict {
+            Verdict::Holds => format!("✓ {model}"),
+            Verdict::NoAnomalyFound => format!("? not decided: {model}: {}", self.gap().unwrap_or_default()),
             Verdict::Violated(kinds) => {
                 let kinds: Vec<String> = kinds.iter().map(|kind| kind.name()).collect();
-                vec![format!("✗ not {model}: {}", kinds.join(", "))]
+                format!("✗ not {model}: {}", kinds.join(", "))
             }
         };
 
-        if !certain.is_empty() {
-            parts.push(format!(
-                "{} {}",
-                if verdict.is_violated() { "still" } else { "and" },
-                names(&certain)
-            ));
+        let mut others = self.report.strongest();
+        others.retain(|&other| other != model);
+        let weakest = Model::from(Level::ReadUncommitted);
+        if !others.is_empty() {
+            text += &format!("; {} {}", if verdict.holds() { "and" } else { "still" }, names(&others));
+        } else if model != weakest && self.report.verdict(weakest).is_violated() {
+            text += "; not even read-uncommitted";
         }
-        if !unproven.is_empty() && verdict != Verdict::NoAnomalyFound {
-            parts.push(self.not_found(&unproven));
-        }
-        if self.report.strongest().is_empty() && model != Level::ReadUncommitted.into() {
-            parts.push("not even read-uncommitted".to_owned());
-        }
-        parts.join("; ")
+        text
     }
 
-    fn not_found(&self, models: &[Model]) -> String {
-        if self.history.has_registers() {
-            return format!(
-                "? not decided: {}: the order of the writes takes too long to find",
-                names(models)
-            );
-        }
-        let Report { unordered_appends, unordered_keys, .. } = self.report;
-        let appends = styles::count(unordered_appends as u64, "append");
-        let keys = styles::count(unordered_keys as u64, "key");
-        format!("no anomaly found against {} (no read shows the order of {appends} to {keys})", names(models))
+    /// Returns why the requested model is not decided, and what to do about it.
+    fn gap(&self) -> Option<String> {
+        let gap = self.report.gap(self.model)?;
+        let order = if self.history.has_clients() { Order::Session } else { Order::Data };
+        Some(match gap {
+            Gap::NoCalls | Gap::NoClients => {
+                format!("{gap}; pass --consistency {}", Model { order, ..self.model })
+            }
+            Gap::NoOrder => format!("{gap}; --consistency read-committed forbids that"),
+            _ => format!("{gap}; try a shorter history with unique values"),
+        })
+    }
+
+    /// Returns the names of the clients whose transactions have a known outcome.
+    pub(super) fn clients(&self) -> BTreeSet<String> {
+        let answered = self.history.transactions().iter().filter(|it| it.status != Status::Unknown);
+        let numbers: BTreeSet<u64> = answered.map(|transaction| transaction.client).collect();
+        numbers.into_iter().map(|client| self.history.client_name(client)).collect()
     }
 
     fn write_anomaly(&self, anomaly: &Anomaly, text: &mut String) -> std::fmt::Result {
@@ -168,7 +160,7 @@ impl Judgement {
         };
         let models: Map<String, Value> =
             Model::all().map(|model| (model.name(), word(model).into())).collect();
-        json!({
+        let mut members = json!({
             "model": if self.history.has_registers() { "rw-register" } else { "list-append" },
             "transactions": self.history.len(),
             "consistency": self.model.name(),
@@ -176,7 +168,11 @@ impl Judgement {
             "models": models,
             "anomalies": self.report.anomalies.iter().map(|anomaly| self.anomaly(anomaly)).collect::<Vec<_>>(),
             "unordered": { "appends": self.report.unordered_appends, "keys": self.report.unordered_keys },
-        })
+        });
+        if let Some(why) = self.gap() {
+            members["unknown"] = json!({ "why": why });
+        }
+        members
     }
 
     fn anomaly(&self, anomaly: &Anomaly) -> Value {
@@ -197,15 +193,12 @@ impl Judgement {
     }
 }
 
-/// Returns the exit code. A history in which no anomaly was found counts as keeping the model, unless there
-/// was nothing to check or the search gave up.
 fn exit(history: &TransactionHistory, report: &Report, model: Model) -> Exit {
     match report.verdict(model) {
         _ if reason_not_checked(history, report).is_some() => Exit::Inconclusive,
-        // The search gives up only on registers: what can be known of lists is always found.
-        Verdict::NoAnomalyFound if history.has_registers() => Exit::Inconclusive,
+        Verdict::Holds => Exit::Holds,
         Verdict::Violated(_) => Exit::Violated,
-        _ => Exit::Holds,
+        Verdict::NoAnomalyFound => Exit::Inconclusive,
     }
 }
 

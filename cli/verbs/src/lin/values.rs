@@ -1,16 +1,45 @@
-//! Checks a history under each reading of its doubtful values, so that the user is asked only if the verdicts
-//! differ.
+//! Checks a history under each reading of its doubtful values and failed swaps, so that the user is asked
+//! only if the verdicts differ.
 use std::path::Path;
 
-use synod_linearizability::{Options, outcomes::argument};
+use synod_linearizability::{Format, Options, outcomes::argument};
 
-use super::{operations::Judgement, refusal::Refusal};
+use super::{operations::Judgement, reading, refusal::Refusal};
 use crate::{args::LinArgs, exit::Exit};
 
 /// Each doubtful value doubles the number of checks. With more of them, the user is asked.
 const MAX_VALUES: usize = 4;
 
+/// An etcd log looks like a log of an older Jepsen. In the first, a failed `cas` found another value; in the
+/// second, it says nothing about the register.
 pub(super) fn check_each_reading(
+    path: &Path,
+    text: &str,
+    args: &LinArgs,
+    options: &Options,
+) -> Result<Judgement, Refusal> {
+    let Some(question) = reading::options(args).doubtful_swap(text) else {
+        return check_each_value(path, text, args, options);
+    };
+    let check = |format, html| {
+        check_each_value(path, text, &LinArgs { format: Some(format), html, ..args.clone() }, options)
+    };
+
+    // A violation is shown in Jepsen's reading, where it does not rest on a failed `cas`.
+    let of_jepsen = check(Format::Jepsen, None)?;
+    let (format, judgement) = if of_jepsen.exit() == Exit::Violated {
+        (Format::Jepsen, of_jepsen)
+    } else {
+        let of_etcd = check(Format::Etcd, None)?;
+        if of_etcd.exit() != Exit::Inconclusive && of_etcd.exit() != of_jepsen.exit() {
+            return Err(Refusal::Ambiguous(question.to_string()));
+        }
+        (Format::Etcd, of_etcd)
+    };
+    if args.html.is_some() { check(format, args.html.clone()) } else { Ok(judgement) }
+}
+
+fn check_each_value(
     path: &Path,
     text: &str,
     args: &LinArgs,
