@@ -146,7 +146,8 @@ fn registers_and_locks() {
         "lock",
         "ok acquire nil",
         &[
-            ("info release nil; ok acquire nil", "", 0),
+            ("info release nil; ok acquire nil", "", 2),
+            ("info release nil; ok acquire nil", "--model lock", 0),
             ("fail release nil; ok acquire nil", "", 1),
             ("ok release nil; ok release nil", "", 1),
         ],
