@@ -107,10 +107,11 @@ impl Workload for Txn {
                         anomaly.map_or(&[][..], |it| &it.transactions[..it.transactions.len().min(MAX_LISTED)]);
                     findings.violate(&kind, shown, &|| anomaly.map_or_else(|| kinds[0].name(), explain));
                 }
-                Verdict::NoAnomalyFound => {
-                    findings.give_up(format!("the checker could not decide {stronger}; make fewer requests, or name another model"));
+                Verdict::Holds | Verdict::NoAnomalyFound => {
+                    if let Some(gap) = report.gap(*stronger) {
+                        findings.give_up(format!("{stronger} is not decided: {gap}; make fewer requests, or name another model"));
+                    }
                 }
-                Verdict::Holds => {}
             }
         }
         let strongest = report.strongest().into_iter().map(|model| model.name());
