@@ -152,6 +152,8 @@ pub enum Law {
     /// [`Lattice::receive`] joins each state and delta, as long as no replica ID is reused. It relies on
     /// [`Lattice::latest_by`] and [`Lattice::used_twice`].
     Receiving,
+    /// `delta ⊔ empty = delta`, where `empty` is [`Default`], so that a new replica undoes nothing.
+    Identity,
 }
 
 impl Law {
@@ -165,6 +167,7 @@ impl Law {
             Law::News => "a reduced delta lacks something new",
             Law::Saving => "saving loses data",
             Law::Receiving => "`receive` does not join an honest message",
+            Law::Identity => "`Default` is not the least state",
         }
     }
 }
@@ -288,7 +291,15 @@ impl<T: Lattice + Debug, C> Subject<'_, T, C> {
         require(Law::Associativity, &relayed, after, format_args!("before ⊔ (empty ⊔ delta) = after"))?;
 
         let sent = joined(before, &self.reloaded(("the delta", delta))?);
-        require(Law::Saving, &sent, after, format_args!("before ⊔ the reloaded delta = after"))
+        require(Law::Saving, &sent, after, format_args!("before ⊔ the reloaded delta = after"))?;
+
+        // A delta that the empty state absorbs changes no state, and so keeps all other laws. Any join may
+        // bring a delta into another form, so the expected value is a join too.
+        let with_empty = joined(delta, &T::default());
+        if with_empty == *delta {
+            return Ok(());
+        }
+        require(Law::Identity, &with_empty, &joined(delta, delta), format_args!("delta ⊔ empty = delta"))
     }
 
     /// Checks that a replica can go on after a restart.

@@ -119,3 +119,25 @@ fn a_join_that_averages_is_not_associative() {
     let broken = check_joins([&Average(0), &Average(4), &Average(8)]).expect_err("the order matters");
     assert_eq!(broken.law, Law::Associativity);
 }
+
+/// `None` is less than any lap, so the empty state absorbs each of them.
+#[test]
+fn a_default_that_is_not_the_least_state_is_refused() {
+    #[derive(Clone, Debug, Default, PartialEq, Eq)]
+    struct FastestLap(Option<u8>);
+
+    impl Lattice for FastestLap {
+        fn join(&mut self, other: &Self) {
+            self.0 = self.0.min(other.0);
+        }
+        fn latest_by(&self, _: ProcessId) -> u64 {
+            0
+        }
+    }
+    let update = |fastest: &mut FastestLap, _, seconds: &u8| {
+        let lap = FastestLap(Some(*seconds));
+        fastest.join(&lap);
+        Ok(lap)
+    };
+    assert_eq!(check_lattice(&[50], update, unsaved).map_err(|broken| broken.law), Err(Law::Identity));
+}
