@@ -328,8 +328,9 @@ impl<S: StateMachine> Server<S> {
         let Role::Leader { followers } = &mut self.role else { return };
         let Some(follower) = followers.get_mut(&from) else { return };
         out.note(Action::HandleAppendReply);
-        // A late or duplicated reply is ignored: the follower has already confirmed this index.
-        if index <= follower.match_index {
+        // A late or duplicated reply is ignored: the follower has already confirmed this index. So is a reply
+        // about an entry that this leader never had.
+        if index <= follower.match_index || index > self.disk.log.len() {
             return;
         }
 
