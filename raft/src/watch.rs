@@ -283,6 +283,21 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
+    /// Checks Leader Completeness for an entry that this server commits only after a later leader's election.
+    fn later_leaders_have(&self, entry: LastLog, node: &Server<S>) -> Checked {
+        let of = node.current_term();
+        for (&term, &(leader, last)) in self.leaders.range(of..) {
+            if term > of && last < entry {
+                let index = entry.last_log_index;
+                let message = format!(
+                    "{leader} was elected in term {term} without entry {index}, committed in term {of}"
+                );
+                return Err(Violation::new(name::LEADER_COMPLETENESS, message));
+            }
+        }
+        Ok(())
+    }
+
     /// Checks Log Matching by induction: all entries with one index and term are equal, and follow entries of
     /// the same term.
     fn matching(&mut self, node: &Server<S>, after: Index) -> Checked {
@@ -324,7 +339,10 @@ impl<S: StateMachine> Watch<S> {
         let newly_applied = node.log().slice(before, node.commit_index());
         for (entry, position) in newly_applied.iter().zip(before.0 as usize..) {
             match self.committed.get(position) {
-                None => self.committed.push((entry.clone(), node.current_term())),
+                None => {
+                    self.later_leaders_have(entry_at(entry.term, Index(position as u64 + 1)), node)?;
+                    self.committed.push((entry.clone(), node.current_term()));
+                }
                 Some((known, _)) if known == entry => {}
                 Some((known, _)) => {
                     let entry = entry.label();
