@@ -91,11 +91,10 @@ fn damage_that_hits_no_disk_gets_a_warning() {
         "sweep 2pc --seeds 0..2 --faults bit-rot",
         "sweep 2pc --seeds 0..2 --scenario s.toml",
     ] {
-        warnings.push(lines_labelled(&stderr_of(&dir, line, 0), "warning:"));
+        warnings.push(lines_labelled(&stderr_of(&dir, line, 3), "warning:"));
     }
     assert_snapshot!(warnings.join("\n"), @"
     warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway
-    warning: rule 1 of the scenario injected no fault: its trigger never occurred, or no node matched it
     warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway
     warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway
     warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway

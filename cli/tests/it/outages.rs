@@ -110,7 +110,7 @@ fn a_cluster_that_never_serves_exceeds_the_bound() {
 #[test]
 fn a_busy_node_is_no_leader() {
     let run = "run 2pc --seed 1 --faults none --ops 40 --sim-time 3s --files none --json";
-    let report = json_of(&exits(&folder("no-leader"), &format!("{run} --set require.stable_leader=true"), 0));
+    let report = json_of(&exits(&folder("no-leader"), &format!("{run} --set require.stable_leader=true"), 3));
     assert_eq!(verdict_in(&report, "Stable Leader"), "not-checked");
 }
 

@@ -56,7 +56,7 @@ fn a_run_is_summarised_and_checked() {
         assert!(fs::metadata(dir.join(file)).expect("it is there").len() > 0, "{file}");
     }
     assert_eq!(again(&text), SHORT);
-    assert!(text.ends_with(&format!("more detail  synod {SHORT} --verbose\n")), "{text}");
+    assert!(text.ends_with(&format!("more detail  synod {SHORT} --verbose\nverdict      holds\n")), "{text}");
     // Only --verbose prints all settings, counts and the hash.
     let details = ["network.loss = ", "client.think = ", "messages     ", "operations   ", "trace hash "];
     assert!(details.iter().all(|detail| !text.contains(detail)), "{text}");
@@ -308,7 +308,7 @@ fn the_scenario_in_the_docs_is_one() {
         fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/scenarios.md")).expect("docs");
     let text = docs.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
     write_file(&dir, "docs.toml", text);
-    exits(&dir, "run raft --seed 1 --ops 100 --sim-time 3s --scenario docs.toml --out o", 0);
+    exits(&dir, "run raft --seed 1 --ops 100 --sim-time 15s --scenario docs.toml --files none", 0);
 }
 
 #[test]

@@ -218,7 +218,6 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
     $ --set client.rate=10
     warning: operations (--ops) has no effect beside client.rate, whose calls last for the whole run
     $ --faults clock-jump
-    warning: --faults clock-jump: no such fault was injected; make the run longer, or try another seed
     $ --set node.checked_as=at-most-once
     $ --set clock.jump=1s
     sweeping raft seeds 0..2
@@ -239,7 +238,6 @@ fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
     let dir = folder("settings-explosion");
     let set = "--faults none --set nodes=5 --set node.layers=4 --set node.attempts=100 --set node.timeout=1ms --set max_steps=20000";
     let output = exits(&dir, &format!("run rpc --seed 1 --files trace {set}"), 3);
-    assert_snapshot!(stderr(&output), @"warning: the run was stopped at 0.077s of virtual time, after 20,002 steps, which is its max_steps");
     let text = stdout(&output);
     assert_snapshot!(lines_labelled(&text, "?"), @"
     ? invariants       not checked: Bounded Attempts, At Least Once: the run reached its limit of steps at 0.077s

@@ -213,11 +213,11 @@ fn a_sweep_turns_the_settings_of_the_nodes() {
 fn a_sweep_follows_a_scenario_and_turns_knobs() {
     let dir = folder("asked");
     let file = "[config]\nnodes = 3\noperations = 20\nload.reads = 100\n\n[[rule]]\nat = \"1s\"\npick = [{ do = \"crash\", who = \"all\", lasts = \"200ms\" }]\n";
-    // No server lags so far behind in twenty calls.
+    // No server lags so far behind in twenty calls, which makes the sweep inconclusive.
     let idle = "\n[[rule]]\nwhen = \"server_lags_behind\"\npause = \"1s..2s\"\npick = [{ do = \"crash\", lasts = \"1s\" }]\n";
     write_file(&dir, "s.toml", format!("{file}{idle}"));
     let swept = |more: &str| {
-        let output = exits(&dir, &format!("sweep raft --seeds 0..8 --json --scenario s.toml {more}"), 0);
+        let output = exits(&dir, &format!("sweep raft --seeds 0..8 --json --scenario s.toml {more}"), 3);
         let mut tally = json_of(&output)["tally"].take();
         let struck =
             [1, 2].map(|rule| tally["sometimes"][format!("rule_{rule}_of_the_scenario_struck")].as_u64());

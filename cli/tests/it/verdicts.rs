@@ -6,7 +6,7 @@ use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_tests_child::lines_labelled;
 
-use crate::{film_data, folder, has, has_all, prints, read_file, report, stderr, stdout, synod, write_file};
+use crate::{film_data, folder, has, has_all, prints, read_file, report, stdout, synod, write_file};
 
 /// Returns the entry for one property in a list of them.
 fn entry<'a>(list: &'a Value, property: &str) -> &'a Value {
@@ -18,6 +18,42 @@ fn entry<'a>(list: &'a Value, property: &str) -> &'a Value {
 fn with<'a>(report: &'a Value, verdict: &str) -> Vec<&'a str> {
     let all = report["properties"].as_array().expect("every report lists its properties");
     all.iter().filter(|it| it["verdict"] == verdict).filter_map(|it| it["property"].as_str()).collect()
+}
+
+#[test]
+fn what_was_asked_for_and_not_checked_is_inconclusive() {
+    let dir = folder("verdicts-inconclusive");
+    write_file(&dir, "idle.toml", "[[rule]]\nat = \"1s\"\npick = [{ do = \"bit-rot\", lasts = \"10ms\" }]\n");
+    let mut reasons = Vec::new();
+    for line in [
+        "run raft --seed 1 --files none --nodes 5 --faults wipe --ops 10 --sim-time 200ms",
+        "run raft --seed 1 --files none --sim-time 10ms --set liveness.operations=0",
+        "run 2pc --seed 1 --files none --ops 10 --sim-time 2s --scenario idle.toml",
+        "sweep raft --seeds 0..2 --set max_steps=100",
+        "sweep swim --seeds 2..4",
+        "sweep 2pc --seeds 0..2 --faults bit-rot",
+        "sweep 2pc --seeds 0..2 --faults old-disk",
+        "sweep 2pc --seeds 0..2 --scenario idle.toml",
+        "check 2pc --budget requests=0",
+    ] {
+        let json = report(&dir, line);
+        let reason = json["reason"].as_str().unwrap_or_default().to_owned();
+        assert_eq!(json["verdict"], "inconclusive", "{line}");
+        let text = prints(&dir, line, 3);
+        assert!(text.ends_with(&format!(": {reason}\n")), "{text}");
+        reasons.push(reason);
+    }
+    assert_snapshot!(reasons.join("\n"), @"
+    the fault wipe was never injected; make the run longer, or try another seed
+    Linearizability was not checked, because no call was answered; make the run longer
+    rule 1 of the scenario injected no fault: its trigger never occurred, or no node matched it
+    none of the 2 seeds could be checked: in seed 0, the run reached its limit of steps at 0.170s; look for retries or timers that multiply, or raise the setting max_steps
+    no seed checked Bounded Detection: in seed 2, no member stayed down until a probe of it failed; run more seeds, or remove that cause
+    no seed injected the fault bit-rot; run more seeds, or leave it out if the cluster cannot tolerate it
+    no seed injected the fault old-disk; run more seeds, or leave it out if the cluster cannot tolerate it
+    rule 1 of the scenario injected a fault in no seed; check its trigger and its nodes
+    Serializability was not checked, because no call is ever answered; allow more requests or timers
+    ");
 }
 
 const LOSES_A_MESSAGE: &str = r#"
@@ -38,7 +74,7 @@ fn invariants_that_a_lost_message_switches_off_are_not_reported_to_hold() {
     let line = "run chord --seed 1 --scenario loss.toml --files none";
     let text = prints(&dir, &format!("{line} --html film.html"), 0);
     let skipped = "Silence Means Death, Sufficient Principals, Ordered Successor Lists";
-    has(&text, &format!("? invariants       not checked: {skipped}: the network lost a message at 1."));
+    has(&text, &format!("- invariants       not checked: {skipped}: the network lost a message at 1."));
     has_all(&text, &["hold: Single Holder\n", "✓ convergence "]);
     let document = report(&dir, line);
     assert_eq!(with(&document, "not-checked").join(", "), skipped);
@@ -94,21 +130,13 @@ fn a_sweep_counts_the_seeds_that_check_each_property_and_its_parts_add_up() {
     let dir = folder("verdicts-sweep");
     let line =
         "sweep chord --seeds 0..4 --faults none --set network.loss=5% --set operations=20 --set safety=2s";
-    let output = synod(&dir, &format!("{line} --out whole"));
-    let text = stdout(&output);
-    let warned = stderr(&output);
+    let text = prints(&dir, &format!("{line} --out whole"), 0);
     assert_snapshot!(lines_labelled(&text, "checked"), @"
     checked      in every seed: Convergence after the heal, Linearizability, Liveness, Single Holder
     checked      in 0 of 4 seeds: Ordered Successor Lists (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
     checked      in 0 of 4 seeds: Silence Means Death (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
     checked      in 0 of 4 seeds: Sufficient Principals (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
     ");
-    assert_snapshot!(lines_labelled(&warned, "warning:"), @"
-    warning: Ordered Successor Lists was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens
-    warning: Silence Means Death was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens
-    warning: Sufficient Principals was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens
-    ");
-    assert!(!warned.contains("Single Holder"), "{warned}");
 
     let read = |path: &str| serde_json::from_str::<Value>(&read_file(&dir, path)).expect("it is JSON");
     let whole = read("whole/sweep.json");
@@ -153,7 +181,7 @@ fn a_model_check_names_what_it_leaves_out() {
       unchecked  No Correct Node Votes Twice · Convergence after the heal · Liveness (sweeps check these)
       sometimes  a message was lost (depth 1) · all correct nodes deliver (depth 8) · a node delivers another value than it echoed (depth 6) · a call returned (depth 7)
 
-    ? not checked: Totality: paths with a crash or a loss are left out
+    - not checked: Totality: paths with a crash or a loss are left out
     ✓ the rest holds in every state within these bounds
       next       synod check bracha --scope echoes (as twin, with the echoes to all correct nodes in any order)
     ");

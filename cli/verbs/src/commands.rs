@@ -40,6 +40,7 @@ pub(crate) mod run;
 pub(crate) mod shrink;
 pub(crate) mod sweep;
 pub(crate) mod trace;
+mod verdict;
 
 /// Returns whether progress can be shown on a terminal.
 fn is_terminal() -> bool {

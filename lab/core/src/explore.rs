@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering;
 
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
 use synod_model_check::{
-    Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Guarantee, Progress,
+    Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Guarantee, LOST_A_DISK, Progress,
 };
 use synod_protocol::{
     Algorithm, ConfigOf, Node, Time, Violation,
@@ -225,7 +225,7 @@ pub fn explore<A: Explored>(
     let mut report =
         explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue)?;
     for name in skipped {
-        report.mark_unchecked(name, reason);
+        report.mark_gap(name, reason);
     }
     Ok(report)
 }
@@ -392,29 +392,44 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         shown: run_to_goal,
         walk_steps: coverage.walk_steps(),
         further: further_budget.and_then(|budget| FurtherWalks::of(budget, &coverage)),
-        has_undecided_history: coverage.undecided().is_some(),
+        gap: None,
         calls_never_made: calls_never_made::<A>(&scope, &coverage),
     };
 
     let promise = A::promise();
     if let Some(why) = coverage.undecided() {
-        report.mark_unchecked(promise.property(), &why);
+        report.mark_gap(promise.property(), &why);
     }
 
     let has_settled = has_settled.load(Ordering::Relaxed);
     let search_summary = synod_model_check::Search::new(scope.budget, has_settled, &report.sometimes);
     // A property that the search never exercised holds vacuously, so it must not be reported as checked.
     for name in &report.always {
-        let reason = M::not_checked(name, &search_summary);
-        let is_vacuous = *name == promise.property() && !search_summary.reached("a call returned");
-        let unanswered = is_vacuous.then_some("no call is ever answered");
-        if let Some(reason) = reason.or(unanswered) {
+        if let Some(reason) = M::not_checked(name, &search_summary) {
             skipped.set(name, Verdict::NotChecked(reason.to_owned()));
         }
     }
+    let is_vacuous =
+        report.always.contains(&promise.property()) && !search_summary.reached("a call returned");
+    let lacks_wipe = faults.wipes > 0 && !search_summary.reached(LOST_A_DISK);
+    if is_vacuous && checked.is_exhausted {
+        // Calls that only set up the opening ask for no answer.
+        let opens_with_calls = scope.opening.iter().any(|step| matches!(step, Opening::Call(..)));
+        if opens_with_calls && scope.budget.requests == 0 {
+            report.mark_unchecked(promise.property(), "no call is ever answered");
+        } else {
+            report.mark_gap(promise.property(), "no call is ever answered; allow more requests or timers");
+        }
+    }
+    if lacks_wipe && checked.is_exhausted {
+        report.mark_gap("The Loss of a Disk", "no node can lose one; allow more timers");
+    }
 
-    for (name, reason) in recovery::unchecked::<A>(&scope, options.recovery, &coverage) {
-        if report.found.is_none() {
+    if report.found.is_none() {
+        if let Some((name, reason)) = recovery::gap(options.recovery, &coverage) {
+            report.mark_gap(name, reason);
+        }
+        for (name, reason) in recovery::out_of_scope::<A>(&scope, options.recovery) {
             report.mark_unchecked(name, reason);
         }
     }

@@ -16,7 +16,7 @@ use synod_simulator::{Draws, Site};
 
 use crate::{Entry, ModelCheck, explore::Explored, readable};
 
-mod checks;
+pub(crate) mod checks;
 #[doc(hidden)]
 pub use checks::{MachineChecks, check_snapshot, check_state};
 mod invariants;

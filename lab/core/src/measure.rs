@@ -148,7 +148,7 @@ impl RowBuilder {
             if !plan.keeps_violated {
                 return;
             }
-        } else if result.is_undecided {
+        } else if result.why_undecided.is_some() {
             self.undecided.push(seed);
         }
 

@@ -4,7 +4,10 @@ use std::{cell::RefCell, time::Duration};
 
 use serde::Serialize;
 use serde_json::{Map, Value};
-use synod_protocol::{Observer as _, Time, Violation, verdicts::Verdicts};
+use synod_protocol::{
+    Observer as _, Time, Violation,
+    verdicts::{Verdict, Verdicts},
+};
 use synod_simulator::{Config, ConfigError, Counting, Counts, LinkUsage, Liveness, LivenessGoal, Tally};
 use thiserror::Error;
 
@@ -24,6 +27,8 @@ use crate::{
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Run {
+    /// The verdict on the whole run.
+    pub verdict: Verdict,
     /// The verdict on each property: the invariants, the clients' consistency guarantee, liveness, and
     /// convergence.
     pub verdicts: Verdicts,
@@ -191,8 +196,9 @@ pub fn run<A: Simulated>(
     anomalies.tally(&mut coverage.tally);
 
     let why_not_checked = |name: &str| invariants.not_checked(name);
-    let verdicts =
-        properties.verdicts(&RunEnd::of(config, &outcome), Some(&history_verdict), &why_not_checked);
+    let end = RunEnd::of(config, &outcome);
+    let verdicts = properties.verdicts(&end, Some(&history_verdict), &why_not_checked);
+    let verdict = properties.overall(&end, &history_verdict, &verdicts);
 
     let mut after_the_heal = liveness::describe::<A>(config, &outcome);
     // An overloaded cluster served calls after the heal only once the load had stopped.
@@ -201,6 +207,7 @@ pub fn run<A: Simulated>(
     }
 
     Ok(Run {
+        verdict,
         verdicts,
         longest_outage: outage.map(|period| fault_periods.explain(period, config)),
         reached_step_limit: config.reached_step_limit(&outcome.counts, outcome.end),

@@ -119,6 +119,8 @@ pub struct Subject {
     pub convert_steps: fn(&Config, &Json, u64) -> ConvertedSteps,
     /// The names of the properties that are checked in runs of nodes with these settings.
     pub property_names: fn(&Json) -> Vec<&'static str>,
+    /// The property that the algorithm promises its clients, if any.
+    pub promised_property: fn() -> Option<&'static str>,
     /// Finds the interpreter that adds to a timeline what the trace does not say, such as the roles of the
     /// nodes.
     pub interpreter: FindInterpreter,

@@ -40,6 +40,7 @@ mod determinism;
 mod searches;
 pub mod tally;
 mod untimed;
+pub mod verdict;
 
 use coverage::Coverage;
 use hunt::run_in_parallel;
@@ -179,6 +180,7 @@ pub fn sweep(
             coverage.entry(property);
         }
     }
+    tally.required = options.required(subject, &coverage);
     Swept { tally, coverage, refused }
 }
 
@@ -211,9 +213,7 @@ fn run_seed(
     let trace_hash = result.trace_hash;
     let virtual_ns = result.end.0;
     let mut violation = result.violation;
-    // A run is undecided if a check reached no verdict, for example because the history was too hard to
-    // check.
-    let mut is_undecided = result.is_undecided;
+    let mut why_undecided = result.why_undecided;
 
     // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
     if determinism::is_run_twice(seed, options.seeds)
@@ -241,7 +241,7 @@ fn run_seed(
         let TimedRun { ended: result, .. } =
             logged(Some(seed), "mixed", || (subject.timed_run)(&mixed, Some(&old_node_config)))?;
         violation = result.violation;
-        is_undecided |= result.is_undecided;
+        why_undecided = why_undecided.or(result.why_undecided);
     }
 
     if violation.is_none()
@@ -250,7 +250,7 @@ fn run_seed(
         let TimedRun { ended: result, .. } =
             logged(Some(seed), "large values", || (subject.timed_run)(&large, Some(&node_config)))?;
         violation = result.violation;
-        is_undecided |= result.is_undecided;
+        why_undecided = why_undecided.or(result.why_undecided);
         goals.reach(LARGE_VALUES);
     }
 
@@ -258,20 +258,24 @@ fn run_seed(
         verdicts.violate(violation);
     }
     Ok(Some((
-        Run { seed, counts, sometimes: goals, trace_hash, virtual_ns, is_undecided, violation },
+        Run { seed, counts, sometimes: goals, trace_hash, virtual_ns, why_undecided, violation },
         verdicts,
     )))
+}
+
+/// Returns the coverage goal that counts the seeds in which this rule of the scenario fired.
+fn goal_of_rule(rule: usize) -> String {
+    format!("rule_{rule}_of_the_scenario_struck")
 }
 
 /// Counts each scenario rule that fired as a coverage goal, because a rule that fires in no seed tests
 /// nothing.
 fn rules_that_fired(rules: usize, never_fired: &[usize]) -> GoalCounts {
-    let name = |rule| format!("rule_{rule}_of_the_scenario_struck");
-    let names: Vec<String> = (1..=rules).map(name).collect();
+    let names: Vec<String> = (1..=rules).map(goal_of_rule).collect();
     let mut tally = GoalCounts::of(&names.iter().map(String::as_str).collect::<Vec<_>>());
     for rule in 1..=rules {
         if !never_fired.contains(&rule) {
-            tally.reach(&name(rule));
+            tally.reach(&goal_of_rule(rule));
         }
     }
     tally

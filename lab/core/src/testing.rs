@@ -1,5 +1,5 @@
 //! The entry points for tests: [`sweep`] injects faults, and [`explore`] model-checks a small cluster. Both
-//! panic with the diagram of a shrunk counterexample, and also fail if they tested nothing.
+//! panic with the diagram of a shrunk counterexample, and also fail if they are inconclusive.
 use std::{env, io::Write as _, ops::Range};
 
 use synod_protocol::Node;
@@ -42,8 +42,8 @@ pub use swept::Sweep;
 ///
 /// # Panics
 /// A property is violated. The message has the seed, the shrunk counterexample and the command that repeats
-/// it. It also panics, with a remedy, if it tested nothing: the range is empty, no seed could be checked, a
-/// saved failure is unreadable, or the algorithm is not deterministic.
+/// it. It also panics, with a remedy, if it proves too little: the range is empty, the sweep is inconclusive,
+/// a saved failure is unreadable, or the algorithm is not deterministic.
 #[track_caller]
 pub fn sweep<A: Simulated>(seeds: Range<u64>) {
     Sweep::new::<A>().check(seeds);
@@ -81,12 +81,9 @@ impl Sweep {
 /// `crashes=1,timers=1,requests=3`, and may also name `drops`, `duplicates` and `retries`. Whatever it omits
 /// does not happen.
 ///
-/// If there are too many states, it checks the shortest paths and then random walks. If it finds nothing, it
-/// prints to stderr how far it got, and which budget it can exhaust.
-///
 /// # Panics
-/// A property is violated, and the message has the counterexample. Or the check tested nothing, because no
-/// client sends a request or gets a response.
+/// A property is violated, and the message has the counterexample. Or the check is inconclusive: no client
+/// gets a response, or there are too many states, and the message names a budget that can be exhausted.
 #[track_caller]
 pub fn explore<A: Simulated>(budget: &str, scripts: Vec<Vec<<A::Node as Node>::Request>>) {
     model_check::conclude(explored::<A>(budget, scripts, &Test::this(), SearchLimits::default()));

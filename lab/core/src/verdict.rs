@@ -9,8 +9,8 @@ use synod_protocol::{
     ConfigOf, Node, NodeId, Nodes, Time, Violation, liars::Liars, majority, verdicts::Verdicts,
 };
 use synod_simulator::{
-    AVAILABILITY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Liveness, Outcome,
-    ReuseResponse, STABLE_LEADER, STANDSTILL, Tolerance,
+    AVAILABILITY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Outcome, ReuseResponse,
+    STABLE_LEADER, STANDSTILL, Tolerance,
     untimed::{self, Action, LivenessCheck, UntimedCluster, run_fault_free},
 };
 
@@ -18,11 +18,12 @@ use crate::{
     byzantine,
     endless::ENDLESS,
     load::{WorkloadParams, chooses_size},
-    promise::{Anomalies, Judged},
+    promise::{Anomalies, CHECKER_STEPS, Judged},
     simulated::{Invariants, Simulated, safety_checks},
 };
 
 pub use crate::confirmed_reads::CONFIRMED_READS;
+pub mod faults;
 pub(crate) mod liveness;
 pub(crate) use liveness::describe_liveness;
 
@@ -58,18 +59,13 @@ pub(crate) fn is_liveness_failure(violation: &Violation) -> bool {
     [LIVENESS, TERMINATION, CONVERGENCE, NON_BLOCKING].contains(&&*violation.property)
 }
 
-/// The step limit of the history checker. A history of a few hundred calls needs far fewer steps; one that
-/// needs more is left undecided.
-const CHECKER_STEPS: u64 = 2_000_000;
-
 /// How a run ended, without the types of the algorithm.
 #[derive(Clone, Debug)]
 pub struct RunResult {
     /// The first property that was violated.
     pub violation: Option<Violation>,
-    /// The history was too hard to check, too few nodes were left to check liveness, or the run reached its
-    /// limit of steps.
-    pub is_undecided: bool,
+    /// The reason why a checker gave up, with the remedy.
+    pub why_undecided: Option<String>,
     /// The simulator's counters.
     pub counts: Counts,
     /// The rules of the scenario that never injected a fault, counted from 1.
@@ -103,22 +99,19 @@ impl CheckedRun {
         // if the history is not at fault.
         let history = outcome.violation.is_none().then(|| check_history::<A>(&outcome.calls, &mut anomalies));
         let end = RunEnd::of(config, outcome);
-        let was_cut_short = end.stopped.is_some();
         let mut verdicts =
             properties.verdicts(&end, history.as_ref().map(HistoryVerdict::result).as_ref(), why_not_checked);
 
-        let (violation, is_undecided) = match history {
-            None => (outcome.violation.clone(), false),
-            Some(HistoryVerdict::Violated(violation)) => (Some(violation), false),
+        let (violation, why_undecided) = match history {
+            None => (outcome.violation.clone(), None),
+            Some(HistoryVerdict::Violated(violation)) => (Some(violation), None),
             Some(history) => (
                 liveness::violation::<A>(
                     &outcome.liveness,
                     &liveness::unanswered(config, outcome),
                     outcome.link_usage,
                 ),
-                matches!(history, HistoryVerdict::Undecided(_))
-                    || matches!(outcome.liveness, Liveness::TooFewLeft { .. })
-                    || was_cut_short,
+                end.why_undecided(&history.result()),
             ),
         };
 
@@ -127,7 +120,7 @@ impl CheckedRun {
         }
         let ended = RunResult {
             violation,
-            is_undecided,
+            why_undecided,
             counts: outcome.counts,
             idle_rules: outcome.idle_rules.clone(),
             trace_hash: outcome.trace_hash,

@@ -3,13 +3,9 @@
 use std::{
     any::{Any, TypeId, type_name},
     fmt,
-    io::{self, Write as _},
     ops::Range,
     path::PathBuf,
-    sync::{
-        Arc, OnceLock,
-        atomic::{AtomicBool, Ordering::Relaxed},
-    },
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -59,8 +55,7 @@ pub struct Cluster {
     pub(crate) tick: Duration,
     pub(crate) confirms_reads: bool,
     pub(crate) liveness: LivenessPromise,
-    /// Whether an edit has raised a counter of [`DataType::version`]. Each sweep has a flag of its own.
-    pub(crate) has_tracked_an_edit: Arc<AtomicBool>,
+    pub(crate) may_lose_edits: bool,
     keeps_going: bool,
     shrinks_for: Duration,
     hangs_after: Duration,
@@ -130,7 +125,7 @@ impl Cluster {
             tick: Duration::from_millis(75),
             confirms_reads: true,
             liveness: LivenessPromise::default(),
-            has_tracked_an_edit: Arc::default(),
+            may_lose_edits: false,
             keeps_going: false,
             shrinks_for: Duration::from_secs(30),
             hangs_after: Duration::from_secs(30),
@@ -249,6 +244,12 @@ impl Cluster {
     pub fn without_confirmed_reads(self) -> Cluster {
         Cluster { confirms_reads: false, ..self }
     }
+
+    /// Lets a data type without a [`version`](DataType::version) pass if its replicas converge, even if they
+    /// all lose the same edits.
+    pub fn may_lose_edits(self) -> Cluster {
+        Cluster { may_lose_edits: true, ..self }
+    }
 }
 
 /// These methods configure and run the sweep.
@@ -309,27 +310,16 @@ impl Cluster {
             .shrinking_for(self.shrinks_for)
             // Sixty polls without progress count as a hang.
             .looking_every(self.hangs_after / 60)
-            // These checks need the named methods of the adapter. Without them, the report has a note instead
-            // of a warning.
+            // These checks need the named methods of the adapter. Without them, the sweep passes with a note.
             .with_optional(&[(CONFIRMED_READS, "`leads`, `read`"), (ELECTION_SAFETY, "`leads`, `term`")])
             .showing_settings()
     }
 
     fn run_sweep(&self, sweep: Sweep, seeds: Range<u64>) -> Result<(), String> {
-        let cluster = Arc::new(Cluster { has_tracked_an_edit: Arc::default(), ..self.clone() });
         // The lab's functions take no cluster, so they find it in the thread's context, through
         // `cluster_under_test`. `run_as_asked` lets environment variables, such as `SYNOD_SEED`, override the
         // options.
-        context::with(Some(cluster.clone()), || sweep.run_as_asked(seeds))?;
-        if self.kind == LibraryKind::DataType && !cluster.has_tracked_an_edit.load(Relaxed) {
-            // The test harness hides what `eprintln!` prints in a test that passes.
-            let _ = writeln!(
-                io::stderr(),
-                "note: {} was checked for convergence only, so lost edits pass. To find them, implement `DataType::version` with counters that edits raise",
-                self.name
-            );
-        }
-        Ok(())
+        context::with(Some(Arc::new(self.clone())), || sweep.run_as_asked(seeds))
     }
 
     /// Replays the text of a replay file, with the settings that the file has.

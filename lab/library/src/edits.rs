@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use synod_lab_core::protocol::{Answer, Nodes, Observer, Step, StepKind, Violation};
 
-use crate::{checks::Agreement, data::Response, disk::lock, node::Hosted};
+use crate::{checks::Agreement, cluster::cluster_under_test, data::Response, disk::lock, node::Hosted};
 
 type NodeNumber = u64;
 type CounterId = u64;
@@ -51,9 +51,17 @@ impl Observer<Hosted> for AcknowledgedEdits {
     }
 
     fn not_checked(&self, property: &str) -> Option<String> {
-        (property == synod_lab_core::simulator::CONVERGENCE && self.has_permanent_failure).then(|| {
-            "a node failed permanently, so the others were compared, but not searched for lost edits".into()
-        })
+        if property != synod_lab_core::simulator::CONVERGENCE || cluster_under_test().may_lose_edits {
+            return None;
+        }
+        let why = if self.acknowledged.is_empty() {
+            "no edit raised a counter (implement `DataType::version`, or declare `Cluster::may_lose_edits`)"
+        } else if self.has_permanent_failure {
+            "a node failed permanently"
+        } else {
+            return None;
+        };
+        Some(format!("{why}, so the replicas were compared, but not searched for lost edits"))
     }
 }
 

@@ -35,7 +35,9 @@
 //!     fn value(&self) -> String { self.number.to_string() }
 //! }
 //!
-//! Cluster::data_type("greatest", |boot: &Boot| Greatest { number: 0, peers: boot.peers() }).sweep(0..2);
+//! let boot = |boot: &Boot| Greatest { number: 0, peers: boot.peers() };
+//! // This register has no disk, so only its convergence is checked.
+//! Cluster::data_type("greatest", boot).may_lose_edits().sweep(0..2);
 //! ```
 #![warn(missing_docs)]
 

@@ -90,7 +90,8 @@ pub trait DataType: Library {
     ///
     /// Once all nodes are healed, each must include every edit that a client saw acknowledged. This leaves
     /// out edits that raise no counter, and runs in which a damaged disk ends a node. By default there are no
-    /// counters, and replicas that all lose the same edits pass.
+    /// counters, and a sweep fails as inconclusive unless its cluster
+    /// [may lose edits](crate::Cluster::may_lose_edits).
     fn version(&self) -> BTreeMap<u64, u64> {
         BTreeMap::new()
     }

@@ -15,10 +15,7 @@ use std::{
     hash::{Hash, Hasher},
     mem,
     ops::Range,
-    sync::{
-        Arc, Mutex, PoisonError,
-        atomic::{AtomicBool, Ordering::Relaxed},
-    },
+    sync::{Arc, Mutex, PoisonError, atomic::AtomicBool},
     time::Duration,
 };
 
@@ -192,7 +189,7 @@ impl Node for Hosted {
     }
 
     fn on_request(&mut self, from: Caller, request: &Request, out: &mut Effects<Self>) {
-        self.step(out, &mut |Running { adapter, io, cluster, ineffective_edits, .. }, observed| {
+        self.step(out, &mut |Running { adapter, io, ineffective_edits, .. }, observed| {
             observed.idle = Duration::ZERO;
             // `Io` remembers the caller, because the answer may come in a later step.
             io.note_call(from);
@@ -230,9 +227,6 @@ impl Node for Hosted {
                     } else if raised.is_empty() {
                         Response::Shows(value)
                     } else {
-                        // The sweep tells the user if this flag is never set, because lost edits could then
-                        // not be detected.
-                        cluster.has_tracked_an_edit.store(true, Relaxed);
                         Response::Edited { value, node: io.id, raised }
                     };
                     io.answer(from, response);

@@ -86,7 +86,7 @@ fn check<A: Simulated<Node = Server>>(budget: &str) -> ModelCheck<A> {
 
 #[test]
 fn a_test_exceeds_its_budget_only_on_request() {
-    let within = check::<Tolerant>("timers=1,requests=1").run().expect("one timer is harmless");
+    let within = check::<Tolerant>("timers=1,requests=1").min_depth(4).run().expect("one timer is harmless");
     // A budget without the timer would answer no client, so none is recommended.
     assert_snapshot!(within.expect("the search is incomplete"), @"cargo test further::a_test_exceeds_its_budget_only_on_request: no violation found; the search is incomplete: exhaustive to depth 4 (3143 states), then random walks (3000 steps). Use a smaller budget or fewer requests for an exhaustive search");
     assert_says(&check::<Tolerant>("requests=1").run().expect_err("it tests nothing"), &["timers=2"]);
@@ -98,6 +98,14 @@ fn a_test_exceeds_its_budget_only_on_request() {
     );
     let given = check::<Tolerant>("timers=3,requests=1").run().expect_err("it panics");
     assert_says(&given, &["found within the budget \"timers=3,requests=1\""]);
+}
+
+#[test]
+fn a_search_that_is_cut_off_passes_only_at_a_depth_that_the_test_accepts() {
+    let check = || check::<Tolerant>("timers=1,requests=1");
+    for check in [check(), check().min_depth(5)] {
+        assert_says(&check.run().expect_err("it covers depth 4"), &["inconclusive", "`min_depth`"]);
+    }
 }
 
 #[test]
@@ -148,9 +156,10 @@ fn the_default_scope_keeps_to_the_fault_model_and_looks_further() {
 #[test]
 #[cfg(feature = "stateright")]
 fn stateright_ends_and_claims_only_the_depth_that_it_has_covered() {
-    let search = |budget, steps| check::<Tolerant>(budget).with_stateright().max_states(steps).run();
+    let search =
+        |budget, steps| check::<Tolerant>(budget).with_stateright().max_states(steps).min_depth(1).run();
     // The violation is three actions deep.
-    let note = search("timers=3,requests=1", 30).expect("it stops before").expect("it is incomplete");
-    assert_says(&note, &["exhaustive to depth 1 (20 states)", "not checked: Linearizability"]);
+    let report = search("timers=3,requests=1", 30).expect_err("it stops before any answer");
+    assert_says(&report, &["exhaustive to depth 1 (20 states)", "no client was ever answered"]);
     assert_says(&search("timers=3,requests=1", 3_000).expect_err("it panics"), &["3 actions"]);
 }

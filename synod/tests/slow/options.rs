@@ -75,10 +75,7 @@ fn a_model_check_follows_its_options() {
     let check = |text| ModelCheck::<Three>::new(budget(text));
     assert_eq!(check("requests=1").client([Ask::Put(7)]).run(), Ok(None));
     let incomplete = check("requests=2,timers=1").client([Ask::Put(7), Ask::Put(8)]).max_states(5).run();
-    assert_snapshot!(incomplete.expect("nothing is violated").expect("it has a note"), @r"
-    cargo test options::a_model_check_follows_its_options: no violation found; the search is incomplete: exhaustive to depth 1 (5 states), then random walks (5 steps). Use a smaller budget or fewer requests for an exhaustive search
-    cargo test options::a_model_check_follows_its_options: not checked: call 2 of client 1 (Put(8)): never made; allow more `requests`, or what it takes to answer the call before
-    ");
+    crate::assert_says(&incomplete.expect_err("it is cut off"), &["exhaustive to depth 1 (5 states)"]);
     assert_snapshot!(headline(check("crashes=1").run()), @"✗ Up violated: n1 is down");
     assert_snapshot!(check("").run().expect("nothing is violated").expect("it has a note"), @"cargo test options::a_model_check_follows_its_options: warning: this check tests almost nothing: no node sends a message when it starts, and the budget has neither `timers` nor `requests`");
     // The start state is the only state of this check.
@@ -122,11 +119,11 @@ fn named_scopes_check_the_invariants() {
 fn a_promise_counts_as_checked_only_if_a_call_is_answered() {
     let after = |opening| {
         let scope = Scope { opening, ..Scope::new("put", "a put is under way", 3, 3, Budget::default()) };
-        ModelCheck::<Register>::of_scope(scope).client([Ask::Put(7)]).run().expect("the register is correct")
+        ModelCheck::<Register>::of_scope(scope).client([Ask::Put(7)]).run()
     };
-    assert_eq!(after(vec![Opening::Call(0, NodeId(1))]), None);
-    let note = after(vec![Opening::Call(0, NodeId(1)), Opening::Lose(NodeId(2))]);
-    assert_snapshot!(note.unwrap(), @"cargo test options::a_promise_counts_as_checked_only_if_a_call_is_answered: not checked: Linearizability: no call is ever answered");
+    assert_eq!(after(vec![Opening::Call(0, NodeId(1))]), Ok(None));
+    let unanswered = after(vec![Opening::Call(0, NodeId(1)), Opening::Lose(NodeId(2))]);
+    crate::assert_says(&unanswered.expect_err("it is inconclusive"), &["no client was ever answered"]);
 }
 
 #[test]

@@ -46,6 +46,16 @@ fn a_test_fails_with_the_reason_unless_it_finds_a_violation() {
     crate::assert_says(&check(3).run().expect_err("it is violated"), &["Few Answers violated"]);
 }
 
+#[test]
+fn one_undecided_seed_fails_a_sweep() {
+    let sweep = Sweep::of::<Register>(crate::test("step-limit")).set("max_steps", 2_000);
+    let passes = |seed: u64| sweep.seeds(seed..seed + 1).is_ok();
+    let seed = (0..100).find(|&seed| !passes(seed) && passes(seed + 1)).expect("runs differ in length");
+
+    let report = sweep.seeds(seed..seed + 2).expect_err("the first seed has no verdict");
+    crate::assert_says(&report, &["1 of 2 seeds could not be checked", "raise the setting max_steps"]);
+}
+
 /// The primary resends a lost copy only at a timeout, so only a larger budget leads to a second answer.
 #[test]
 fn the_walks_that_look_further_need_a_verdict_too() {

@@ -1,5 +1,5 @@
 //! Explains that a violation is not a bug if it needed faults outside the algorithm's fault model.
-use synod_lab_core::Entry;
+use synod_lab_core::{Entry, verdict::faults::happened};
 use synod_simulator::{Counts, Fault};
 
 /// Describes the algorithm's assumptions, and the faults of these runs that broke them. Returns `None` if the
@@ -20,40 +20,6 @@ pub(super) fn broken_assumptions(
             beyond.join(", ")
         )
     })
-}
-
-/// Returns whether an enabled fault occurred.
-pub(super) fn happened(fault: Fault, counts: &Counts) -> bool {
-    let times = match fault {
-        // These faults are always active.
-        Fault::Delay | Fault::Clock | Fault::Bandwidth => return true,
-        // A connection may break at any time, so this violates no assumption.
-        Fault::Disconnect => return false,
-        Fault::Loss => counts.lost,
-        Fault::Duplication => counts.duplicated,
-        Fault::Partition => counts.partitions,
-        Fault::OneWay => counts.one_way_cuts,
-        Fault::Crash | Fault::PowerFailure => counts.crashes,
-        Fault::Disk => counts.slow_disks,
-        Fault::Torn => counts.torn_records,
-        Fault::FailedSync => counts.failed_syncs,
-        Fault::FullDisk => counts.full_disks,
-        Fault::BitRot => counts.flipped_bits,
-        Fault::LatentError => counts.lost_sectors,
-        Fault::Misdirection => counts.misdirected_writes,
-        Fault::CrashLoop => counts.crash_loops,
-        Fault::Pause => counts.pauses,
-        Fault::SlowNode => counts.slow_nodes,
-        Fault::ClockJump => counts.clock_jumps,
-        Fault::ClockStrobe => counts.clock_strobes,
-        Fault::Clog => counts.clogs,
-        Fault::Filter => counts.filters,
-        Fault::Flapping => counts.flappings,
-        Fault::Wipe => counts.wipes,
-        // Only untimed runs have the other classes, and those count nothing.
-        _ => 0,
-    };
-    times > 0
 }
 
 /// Describes the absence of these faults: `no message is lost or late, and no link is cut`.

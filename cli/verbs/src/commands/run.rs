@@ -14,14 +14,15 @@ use serde_json::Value as Json;
 use synod_lab_core::{
     Entry,
     record::{Limit, RecordOptions},
+    verdict::faults,
 };
-use synod_protocol::fault::Timing;
-use synod_simulator::{Config, Counts, Fault};
+use synod_protocol::verdicts::Verdict;
+use synod_simulator::{Config, Fault};
 use synod_telemetry::{Detail, Spans, jaeger_json, otlp_json, trace_file::Header};
 
 use crate::{
     args::{FileKind, RunArgs},
-    commands::{clean_up_on_interrupt, fault_model, grouped, progress_bar, ticking},
+    commands::{clean_up_on_interrupt, grouped, progress_bar, ticking},
     exit::Exit,
     failure::Failure,
     files::Folder,
@@ -90,30 +91,17 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     }
 
     let run = simulate(entry, &config, &node, args.verbose || args.lecture)?;
-    if config.reached_step_limit(&run.counts, run.end) {
-        let steps = grouped(run.counts.steps);
-        let end = run.end;
-        let why = if config.max_steps.is_some() {
-            "which is its max_steps"
-        } else {
-            "because its steps far outgrow its calls; look for retries or timers that multiply, or raise the limit with --set max_steps=N"
-        };
-        eprintln!("warning: the run was stopped at {end} of virtual time, after {steps} steps, {why}");
-    }
-    if run.violation.is_none() && !config.reached_step_limit(&run.counts, run.end) {
-        warn_of_absent_faults(args.faults.as_ref().map_or(&[], |faults| &faults.0), &config, &run.counts);
-        for rule in &run.idle_rules {
-            eprintln!(
-                "warning: rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"
-            );
-        }
-    }
+    let verdict = match run.verdict {
+        Verdict::Holds => Verdict::holds_unless_unchecked(missing_fault(&args, &run)),
+        _ => run.verdict.clone(),
+    };
 
     let mut report = Report {
         entry,
         options,
         config,
         run,
+        verdict,
         written: None,
         recorded: None,
         exported: None,
@@ -264,28 +252,27 @@ fn rerun_and_record(
     Ok(spans)
 }
 
-/// Warns of each class in a short list of faults that the run was too short to inject. A long list is not
-/// expected to occur in full.
-fn warn_of_absent_faults(listed: &[Fault], config: &Config, counts: &Counts) {
-    let is_absent = |fault: &&Fault| {
-        // `warn_of_skipped_disk_faults` covers the disk faults that this cluster cannot tolerate.
-        let is_reported =
-            config.idle_damage().contains(fault) || **fault == Fault::Wipe && config.wipes_nobody();
-        // Nothing counts the connections that break.
-        let is_counted = fault.timing() != Timing::Continuous && **fault != Fault::Disconnect;
-        is_counted && !is_reported && !fault_model::happened(**fault, counts)
-    };
-    let absent: Vec<&str> = listed.iter().filter(is_absent).map(|fault| fault.name()).collect();
-    if !absent.is_empty() && listed.len() <= 3 {
-        eprintln!(
-            "warning: --faults {}: no such fault was injected; make the run longer, or try another seed",
-            absent.join(",")
-        );
+/// Names a fault that the user has asked for, and that the run did not inject.
+fn missing_fault(args: &RunArgs, run: &synod_lab_core::run::Run) -> Option<String> {
+    // The algorithm's own default scenario is no request of the user.
+    if let Some(rule) = run.idle_rules.first()
+        && args.scenario.is_some()
+    {
+        return Some(format!(
+            "rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"
+        ));
     }
+    // As in a sweep, the seed then draws only some of the listed faults.
+    if args.swarm {
+        return None;
+    }
+
+    let required = faults::required(&args.faults.as_ref()?.0);
+    let missing = required.into_iter().find(|fault| !faults::happened(*fault, &run.counts))?;
+    Some(format!("the fault {} was never injected; make the run longer, or try another seed", missing.name()))
 }
 
-/// Warns of requested faults that cannot be injected, so that the user does not believe that the algorithm
-/// survived them.
+/// Explains before a run why a requested fault cannot be injected.
 pub(crate) fn warn_of_skipped_disk_faults(name: &str, config: &Config, is_asked_for: &dyn Fn(Fault) -> bool) {
     let nodes = config.nodes;
     let idle = config.idle_damage().into_iter().filter(|fault| is_asked_for(*fault));

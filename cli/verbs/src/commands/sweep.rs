@@ -24,12 +24,13 @@ use synod_lab_core::{
     },
     verdict::OVERLOADED,
 };
+use synod_protocol::verdicts::Verdict;
 use synod_simulator::{Config, Fault, Scenario};
 
 use super::{
     fault_model, grouped, interruptible, progress_bar, read_scenario,
     run::{warn_of_settings, warn_of_skipped_disk_faults},
-    unreadable,
+    unreadable, verdict,
 };
 use crate::{
     args::SweepArgs,
@@ -91,7 +92,6 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
     if let Some(error) = &outcome.unwritten {
         eprintln!("error: {}", error_chain(error));
     }
-    warn_of_rare_checks(&outcome.tally, &outcome.coverage);
     if args.json {
         println!("{:#}", outcome.json());
         return Ok(outcome.exit());
@@ -105,7 +105,7 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
     }
     summary(&outcome.tally, &outcome.coverage);
     if !outcome.tally.violated.is_empty() {
-        let counts = serde_json::from_value(outcome.tally.counts.clone().into()).unwrap_or_default();
+        let counts = outcome.tally.summed_counts();
         // A setting or a scenario may enable further faults in every seed. Drawing any seed with an empty
         // list of faults leaves exactly those.
         let overridden = synod_lab_core::draw::draw(&entry.subject, 0, &[], &options.overrides);
@@ -121,6 +121,7 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
     if outcome.was_interrupted && outcome.tally.left > 0 {
         eprintln!("interrupted: {} seeds were not run", grouped(outcome.tally.left));
     }
+    println!("{}", verdict::line(&outcome.verdict()));
     Ok(outcome.exit())
 }
 
@@ -280,8 +281,12 @@ pub(super) fn progress(doing: &str, seeds: u64) -> ProgressBar {
 }
 
 impl Outcome {
+    fn verdict(&self) -> Verdict {
+        self.tally.verdict(&self.coverage)
+    }
+
     fn exit(&self) -> Exit {
-        match (exit(&self.tally), self.was_interrupted) {
+        match (Exit::from(&self.verdict()), self.was_interrupted) {
             (_, true) => Exit::Interrupted,
             (Exit::Holds, _) if self.unwritten.is_some() => Exit::Environment,
             (exit, _) => exit,
@@ -307,7 +312,7 @@ impl Outcome {
             })
         };
 
-        json!({
+        let report = json!({
             "tally": document(&self.tally, &self.coverage),
             "failures": self.tally.failures(),
             "stories": self.reports.iter().map(report_json).collect::<Vec<_>>(),
@@ -315,7 +320,8 @@ impl Outcome {
             "unwritten": self.unwritten.as_ref().map(error_chain),
             "interrupted": self.was_interrupted,
             "seeds_per_second": self.seeds_per_second,
-        })
+        });
+        verdict::added_to(report, &self.verdict())
     }
 }
 
@@ -328,30 +334,7 @@ fn document(tally: &Tally, coverage: &Coverage) -> Value {
     if coverage.iter().next().is_some() {
         document[PROPERTIES] = json!(coverage);
     }
-    document
-}
-
-/// A sweep that a violation has ended has too few seeds for this warning to mean anything.
-fn warn_of_rare_checks(tally: &Tally, coverage: &Coverage) {
-    if let Some(warning) = tally.unrepeated_failures() {
-        eprintln!("warning: {warning}");
-    }
-    if tally.violated.is_empty() {
-        for warning in coverage.warnings(tally.runs) {
-            eprintln!("warning: {warning}");
-        }
-    }
-}
-
-/// Returns the exit code of a tally.
-fn exit(tally: &Tally) -> Exit {
-    if !tally.violated.is_empty() {
-        Exit::Violated
-    } else if tally.left > 0 || !tally.undecided.is_empty() {
-        Exit::Inconclusive
-    } else {
-        Exit::Holds
-    }
+    verdict::added_to(document, &tally.verdict(coverage))
 }
 
 /// Prints the totals of all seeds.
@@ -448,7 +431,7 @@ fn merge(args: &SweepArgs) -> Result<Exit, Failure> {
     let coverage = coverage.unwrap_or_default();
     let tally = Tally::merge(parts).map_err(|why| Failure::usage(anyhow::anyhow!("--merge: {why}")))?;
 
-    warn_of_rare_checks(&tally, &coverage);
+    let verdict = tally.verdict(&coverage);
     if args.json {
         println!("{:#}", document(&tally, &coverage));
     } else {
@@ -456,8 +439,9 @@ fn merge(args: &SweepArgs) -> Result<Exit, Failure> {
             println!("✗ seed {}: {}", violated.seed, violated.violation);
         }
         summary(&tally, &coverage);
+        println!("{}", verdict::line(&verdict));
     }
-    Ok(exit(&tally))
+    Ok(Exit::from(&verdict))
 }
 
 fn tally_of(path: &Path) -> anyhow::Result<(Tally, Option<Coverage>)> {

@@ -233,8 +233,8 @@ fn multi_paxos_with_default_settings_takes_snapshots() {
 }
 
 #[test]
-fn a_sweep_that_checks_too_few_seeds_fails_and_says_why() {
+fn a_sweep_with_an_undecided_seed_fails_and_says_why() {
     let report = sweep::<OnRaft>(12).expect_err("most histories are too hard");
-    assert!(report.contains("of 12 seeds could not be checked, which is more than a quarter"), "{report}");
-    assert!(report.contains("Patience: in seed") && report.contains("too hard to check"), "{report}");
+    assert!(report.contains("of 12 seeds could not be checked: in seed"), "{report}");
+    assert!(report.contains("too hard to check; fewer clients or operations"), "{report}");
 }

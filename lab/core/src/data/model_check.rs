@@ -171,9 +171,9 @@ pub struct CheckReport {
     pub walk_steps: u64,
     /// The walks with a larger budget, if there were any.
     pub further: Option<FurtherWalks>,
-    /// Whether the checker of the consistency guarantee reached no verdict on some history. The check is then
-    /// inconclusive, and `unchecked` has the reason.
-    pub has_undecided_history: bool,
+    /// The first property that the scope includes and that the search failed to check, with the reason. The
+    /// other entries of `unchecked` may merely be outside the scope.
+    pub gap: Option<(String, String)>,
     /// The calls of the scope's clients that no explored path has made.
     pub calls_never_made: Vec<String>,
 }
@@ -204,9 +204,29 @@ impl CheckReport {
         self.unchecked.push((property.to_owned(), reason.to_owned()));
     }
 
-    /// Returns whether the search visited every state, and every history got a verdict.
+    /// Marks a property as unchecked although the scope includes it, which makes the check inconclusive.
+    pub(crate) fn mark_gap(&mut self, property: &str, reason: &str) {
+        self.mark_unchecked(property, reason);
+        self.gap.get_or_insert_with(|| (property.to_owned(), reason.to_owned()));
+    }
+
+    /// Returns whether the search visited every state, and checked all that the scope includes.
     pub fn is_conclusive(&self) -> bool {
-        self.is_exhausted && !self.has_undecided_history
+        self.is_exhausted && self.gap.is_none()
+    }
+
+    /// Returns the verdict on the whole check.
+    pub fn verdict(&self) -> Verdict {
+        if let Some(found) = &self.found {
+            Verdict::Violated(format!("{} is violated", found.counterexample.violation.property))
+        } else if !self.is_exhausted {
+            Verdict::NotChecked(
+                "the search did not visit every state; raise its limit, or lower the budget".into(),
+            )
+        } else {
+            let describe = |(name, why): &(String, String)| format!("{name} was not checked, because {why}");
+            Verdict::holds_unless_unchecked(self.gap.as_ref().map(describe))
+        }
     }
 
     /// Returns the verdict on each property of the scope.

@@ -70,39 +70,42 @@ fn why_impossible<N: Node>(scope: &Scope<N>, recovery: Recovery) -> Option<&'sta
     }
 }
 
-/// Lists what a search has left unchecked about recovery, each with the reason.
-pub(crate) fn unchecked<A: Simulated>(
+/// Returns a property of `recovery` that a search has failed to check, with the reason.
+pub(crate) fn gap(recovery: Option<Recovery>, coverage: &Coverage) -> Option<(&'static str, &'static str)> {
+    let recovery = recovery?;
+    if !coverage.has_tried_recovery() {
+        Some((CAN_RECOVER, "messages are in flight in every explored state; use a sweep"))
+    } else if coverage.has_endless_walk() {
+        Some((CAN_RECOVER, "on some paths messages never stop, so only a sweep can judge those"))
+    } else if recovery == Recovery::NonBlocking && !coverage.has_left_nodes_down() {
+        Some((NON_BLOCKING, "no explored state is quiescent with a node down; use a sweep"))
+    } else {
+        None
+    }
+}
+
+/// Lists the kinds of recovery that the budget or the algorithm's tolerance leaves out, each with the reason.
+pub(crate) fn out_of_scope<A: Simulated>(
     scope: &Scope<A::Node>,
     recovery: Option<Recovery>,
-    coverage: &Coverage,
 ) -> Vec<(&'static str, &'static str)> {
-    let mut unchecked = Vec::new();
-    let Some(recovery) = recovery else { return unchecked };
+    let mut left_out = Vec::new();
+    let Some(recovery) = recovery else { return left_out };
 
-    if !coverage.has_tried_recovery() {
-        unchecked.push((CAN_RECOVER, "messages are in flight in every explored state"));
-    } else if coverage.has_endless_walk() {
-        unchecked.push((CAN_RECOVER, "on some paths messages never stop, so only a sweep can judge those"));
-    } else if scope.budget.drops == 0 && A::FAULTS.contains(&Fault::Loss) {
+    if scope.budget.drops == 0 && A::FAULTS.contains(&Fault::Loss) {
         let why = match A::Node::reconnected(&scope.config) {
             Some(_) => "with drops=0, only a restart breaks a connection",
             None => "with drops=0, neither the network nor a crash loses a message",
         };
-        unchecked.push(("Recovery From Losses", why));
+        left_out.push(("Recovery From Losses", why));
     }
 
-    if recovery == Recovery::NonBlocking {
-        let nodes = scope.nodes as usize;
-        if !coverage.has_left_nodes_down() {
-            unchecked.push((NON_BLOCKING, "no explored state is quiescent with a node down"));
-        } else if !serves_with::<A>(synod_protocol::majority(nodes), nodes) {
-            unchecked.push((
-                NON_BLOCKING,
-                "by its `tolerance`, calls need more than a majority, so only unfinished work was checked",
-            ));
-        }
+    let nodes = scope.nodes as usize;
+    if recovery == Recovery::NonBlocking && !serves_with::<A>(synod_protocol::majority(nodes), nodes) {
+        let why = "by its `tolerance`, calls need more than a majority, so only unfinished work was checked";
+        left_out.push((NON_BLOCKING, why));
     }
-    unchecked
+    left_out
 }
 
 /// Replays a path to a quiescent state, and continues without faults. Returns the actions and the violation

@@ -14,7 +14,7 @@ use super::checks::quoted;
 use crate::{Promise, promise::Judged, readable};
 
 /// The step limit of the search. Each step copies the state, so the limit is lower than that for a register.
-const MAX_STEPS: u64 = 200_000;
+const MAX_STEPS: u64 = 2_000_000;
 
 /// Returns the consistency guarantee that is checked after each run: one copy of the machine, given the
 /// commands in an order that agrees with real time, would return the same outputs.

@@ -84,6 +84,7 @@ impl Subject {
             parse_request: requests::parse::<A>,
             format_request: requests::format::<A>,
             convert_steps: convert_steps::<A>,
+            promised_property: || (!A::promise().is_nothing()).then(|| A::promise().property()),
             property_names: |node_config| {
                 try_node_config_from_json::<A>(node_config)
                     .map(|node_config| properties::<A>(&node_config))

@@ -2,9 +2,6 @@
 use serde::{Deserialize, Serialize};
 use synod_protocol::verdicts::{Verdict, Verdicts};
 
-/// A property is rarely checked if fewer than one in this many seeds check it.
-const RARE: u64 = 10;
-
 /// The verdicts of all seeds on each property, ordered by name. Only the timed run of a seed counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
@@ -73,18 +70,6 @@ impl Coverage {
             let firsts = checked.first_not_checked.take().into_iter().chain(part.first_not_checked.clone());
             checked.first_not_checked = firsts.min();
         }
-    }
-
-    /// Returns a warning for each property that fewer than a tenth of `seeds` have checked.
-    pub fn warnings(&self, seeds: u64) -> Vec<String> {
-        let rare =
-            self.iter().filter(|checked| checked.violated == 0 && checked.holds.saturating_mul(RARE) < seeds);
-        let warning = |checked: &Checked| {
-            let property = &checked.property;
-            let reason = checked.reason();
-            format!("{property} was checked in only {} of {seeds} seeds: {reason}", checked.holds)
-        };
-        rare.map(warning).collect()
     }
 
     pub(super) fn entry(&mut self, property: &str) -> &mut Checked {

@@ -107,11 +107,11 @@ impl Tally {
         (seeds > 0).then(|| totals + &advice)
     }
 
-    /// Returns a warning if a search dropped failures that it could not repeat.
-    pub fn unrepeated_failures(&self) -> Option<String> {
+    /// Describes the failures that a search saw and could not repeat, if there are any.
+    pub(super) fn unrepeated_failures(&self) -> Option<String> {
         let failures = self.counts.get(UNREPEATED)?.as_u64().filter(|count| *count > 0)?;
         Some(format!(
-            "the guided search ignored {} that appeared only in a clone of the cluster; check that clones of a node or of an invariant share no state",
+            "the guided search saw {} that appeared only in a clone of the cluster; check that clones of a node or of an invariant share no state",
             count(failures, "failure")
         ))
     }

@@ -10,7 +10,10 @@ use serde_json::{Map, Value};
 use synod_protocol::Violation;
 use synod_simulator::Tally as GoalCounts;
 
-use super::plan::{Seeds, Shard};
+use super::{
+    plan::{Seeds, Shard},
+    verdict::Required,
+};
 use crate::{styles::count, verdict::OVERLOADED};
 
 /// The version of the report's format. The reader rejects any other.
@@ -38,9 +41,14 @@ pub struct Tally {
     pub runs: u64,
     /// How many seeds were skipped, because the sweep was interrupted or stopped at a violation.
     pub left: u64,
-    /// Seeds without a verdict: the history was too hard to check, or too few nodes were left to check
-    /// liveness.
+    /// The seeds in which a checker gave up.
     pub undecided: Vec<u64>,
+    /// The first of these seeds, and its reason.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_undecided: Option<(u64, String)>,
+    /// The sweep is inconclusive unless some seed exercises each of these.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub required: BTreeSet<Required>,
     /// Virtual time, in nanoseconds.
     pub virtual_ns: u128,
     /// The runs' counts, summed.
@@ -108,8 +116,8 @@ pub struct Run {
     pub trace_hash: u64,
     /// The length of the run in virtual time.
     pub virtual_ns: u64,
-    /// Whether a check reached no verdict.
-    pub is_undecided: bool,
+    /// The reason why a checker gave up, if one did.
+    pub why_undecided: Option<String>,
     /// The violation that the run ended in, if any.
     pub violation: Option<Violation>,
 }
@@ -133,6 +141,8 @@ impl Tally {
             runs: 0,
             left: seeds.count(shard),
             undecided: Vec::new(),
+            first_undecided: None,
+            required: BTreeSet::new(),
             virtual_ns: 0,
             counts: Map::new(),
             sometimes: GoalCounts::default(),
@@ -179,8 +189,9 @@ impl Tally {
         self.runs += 1;
         self.left -= 1;
         self.virtual_ns += u128::from(run.virtual_ns);
-        if run.is_undecided {
+        if let Some(why) = run.why_undecided {
             self.undecided.push(run.seed);
+            self.first_undecided.get_or_insert((run.seed, why));
         }
         self.add_counts(&run.counts);
         self.sometimes += &run.sometimes;
@@ -264,6 +275,8 @@ impl Tally {
             whole.left += part.left;
             whole.virtual_ns += part.virtual_ns;
             whole.undecided.extend(part.undecided);
+            whole.first_undecided = whole.first_undecided.into_iter().chain(part.first_undecided).min();
+            whole.required.extend(part.required);
             whole.violated.extend(part.violated);
             whole.shards.extend(part.shards);
             whole.add_counts(&part.counts);

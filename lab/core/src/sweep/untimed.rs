@@ -42,23 +42,24 @@ impl Options {
         notes
     }
 
-    /// Returns a note for a user who has set the share of runs with an old disk: why none boots, or that they
-    /// are made although the other untimed runs are skipped.
-    fn old_disk_note(&self, subject: &Subject) -> Option<String> {
-        let (name, value) = self.overrides.set.iter().rfind(|(name, _)| name == OLD_DISK_SHARE)?;
+    /// Returns whether the user has asked for runs with an old disk.
+    pub(super) fn asks_for_old_disks(&self) -> bool {
+        let Some((name, value)) = self.overrides.set.iter().rfind(|(name, _)| name == OLD_DISK_SHARE) else {
+            return false;
+        };
 
-        // A scratch configuration parses the value, which is the share of the seeds that add a run with an
-        // old disk.
+        // A scratch configuration parses the value, which is the share of the seeds that add such a run.
         let mut parsed = Config::new(0);
-        parsed.set_knob(name, value).ok()?;
-        let asks_for_old_disks = parsed.sweep.old_disk_share.is_some_and(|share| share > 0.0);
-        if !asks_for_old_disks {
+        parsed.set_knob(name, value).is_ok() && parsed.sweep.old_disk_share.is_some_and(|share| share > 0.0)
+    }
+
+    /// Returns a note for a user who has asked for runs with an old disk: why none boots, or that they are
+    /// made although the other untimed runs are skipped.
+    fn old_disk_note(&self, subject: &Subject) -> Option<String> {
+        if !self.asks_for_old_disks() {
             return None;
         }
-
-        let why_no_disk_is_lost =
-            (!subject.faults.contains(&Fault::Wipe)).then_some("the algorithm tolerates no lost disk");
-        if let Some(why) = why_no_disk_is_lost.or(subject.why_only_timed) {
+        if let Some(why) = why_no_old_disk_boots(subject) {
             return Some(format!("no old disk boots, because {why}"));
         }
 
@@ -115,5 +116,13 @@ impl Options {
         // carries both restrictions.
         let keeps_size = self.overrides.set.iter().any(|(name, _)| name == "nodes");
         Some(Config { sweep: SweepSettings { only_old_disk, keeps_size, ..timed.sweep }, ..timed.clone() })
+    }
+}
+
+pub(super) fn why_no_old_disk_boots(subject: &Subject) -> Option<&'static str> {
+    if subject.faults.contains(&Fault::Wipe) {
+        subject.why_only_timed
+    } else {
+        Some("the algorithm tolerates no lost disk")
     }
 }

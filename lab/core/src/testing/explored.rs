@@ -1,4 +1,4 @@
-//! Runs a model check as a test, and reports how far an incomplete search got.
+//! Runs a model check as a test, and fails it if it is inconclusive.
 use std::{
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},
@@ -34,6 +34,8 @@ pub(super) const CALL_RETURNED: &str = "a call returned";
 /// A search says at this interval that it is still running.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
+const HOW_TO_GO_ON: &str = "Or raise `max_states`, ask for sampling with `look_further`, or accept the depth that was covered with `min_depth`";
+
 /// The limits of the search.
 #[derive(Clone, Copy, Debug)]
 pub struct SearchLimits {
@@ -60,14 +62,23 @@ struct SearchOutcome {
     walk_steps: u64,
     further: Option<FurtherWalks>,
     reached_goals: Vec<&'static str>,
-    /// The properties and calls that the search did not exercise, each with the reason.
+    /// The properties and calls that the scope leaves out, each with the reason.
     unchecked: Vec<String>,
+    /// The reason why recovery was not checked, although the test asks for it.
+    recovery_gap: Option<String>,
+}
+
+impl SearchOutcome {
+    /// Returns the number of actions up to which a search that was cut off has covered every path.
+    fn covered_depth(&self) -> u64 {
+        self.counts.depth.saturating_sub(1)
+    }
 }
 
 /// Runs `synod::explore` with explicit limits and an explicit test. Returns a note on what it left unchecked.
 ///
 /// # Errors
-/// A property is violated, or the check tested nothing.
+/// A property is violated, or the check is inconclusive.
 pub fn explored<A: Simulated>(
     budget: &str,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
@@ -89,20 +100,32 @@ pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Res
     let outcome = search(check, test, &memory)?;
     let budget = check.scope_with_faults()?.0.budget;
 
-    let missed_goals = missed_goals(check, &outcome).map_err(|why| match memory.reached() {
-        Some(limit) => format!("the search stopped at {limit}, and {why}"),
-        None => why,
-    })?;
     let mut notes = Vec::new();
+    let gap = find_gap(check, &outcome);
     if !outcome.is_exhausted {
-        notes.push(describe_incomplete(&outcome, &remedy(check, budget, test, &memory)?));
+        let incomplete = describe_incomplete(&outcome, &remedy(check, budget, test, &memory)?);
+        let is_accepted = match check.min_depth {
+            Some(depth) => outcome.covered_depth() >= depth,
+            None => check.looks_further,
+        };
+        if let Some(gap) = gap {
+            return Err(format!("{gap}\n{incomplete}"));
+        }
+        if !is_accepted {
+            return Err(format!("the model check is inconclusive: {incomplete}\n{HOW_TO_GO_ON}"));
+        }
+        notes.push(incomplete);
+    } else if let Some(gap) = gap {
+        return Err(gap);
     } else if check.uses_stateright {
         // A note would mean that something is unchecked.
         let Counts { unique, depth, .. } = outcome.counts;
         eprintln!("{}: stateright checked all {unique} states, to depth {depth}", test.command());
     }
     notes.extend(outcome.unchecked.iter().map(|what| format!("not checked: {what}")));
-    notes.extend(missed_goals);
+    if !A::promise().is_nothing() && !outcome.reached_goals.contains(&CALL_RETURNED) {
+        notes.push(format!("not checked: {}: the check has no clients", A::promise().property()));
+    }
 
     let has_inputs = budget.timers > 0 || budget.requests > 0 || !check.scope.opening.is_empty();
     if !has_inputs && is_idle::<A>(&check.scope, test, &memory)? {
@@ -196,7 +219,7 @@ fn search<A: Simulated>(
         unchecked
             .extend(verdicts.not_checked().into_iter().map(|(names, reason)| format!("{names}: {reason}")));
     }
-    for (name, reason) in recovery::unchecked::<A>(&scope, check.recovery, &coverage) {
+    for (name, reason) in recovery::out_of_scope::<A>(&scope, check.recovery) {
         unchecked.push(format!("{name}: {reason}"));
     }
     let calls = calls_never_made::<A>(&scope, &coverage);
@@ -212,6 +235,8 @@ fn search<A: Simulated>(
         further,
         reached_goals: checked.sometimes.iter().filter(|goal| goal.did).map(|goal| goal.name).collect(),
         unchecked,
+        recovery_gap: recovery::gap(check.recovery, &coverage)
+            .map(|(name, reason)| format!("{name} was not checked, because {reason}")),
     })
 }
 
@@ -253,53 +278,43 @@ fn save_and_report<A: Simulated>(
     )
 }
 
-/// Returns a note for each goal that the search has missed.
-///
-/// # Errors
-/// The check is pointless without one of them.
-fn missed_goals<A: Simulated>(check: &ModelCheck<A>, outcome: &SearchOutcome) -> Result<Vec<String>, String> {
+/// Says which part of the test's question the search has not exercised, if any.
+fn find_gap<A: Simulated>(check: &ModelCheck<A>, outcome: &SearchOutcome) -> Option<String> {
     let budget = check.scope.budget;
     let is_missed = |goal| !outcome.reached_goals.contains(&goal);
-    let mut notes = Vec::new();
 
-    // A history without answers is trivially consistent. That is an error if the budget allows calls, and
-    // otherwise only a note.
-    if is_missed(CALL_RETURNED) && !A::promise().is_nothing() {
-        // Without walks, a search that is cut off may end before the first answer of a correct algorithm.
-        let is_too_shallow = check.uses_stateright && !outcome.is_exhausted;
-        if budget.requests > 0 && !is_too_shallow {
-            let remedy = if !survives_early_timers::<A>() {
-                "The algorithm's fault model lets no timer fire early, so elect a leader in an `Opening`"
-            } else if outcome.is_exhausted {
-                "If a leader must be elected first, allow timers: timers=2"
-            } else {
-                "The search was incomplete: raise `max_states` or `max_memory`, or allow timers for an election"
-            };
-            return Err(format!(
-                "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. {remedy}"
-            ));
-        }
-        let why =
-            if outcome.is_exhausted { "no call is ever answered" } else { "no explored path answers a call" };
-        notes.push(format!("not checked: {}: {why}", A::promise().property()));
+    // A history without answers is trivially consistent.
+    let has_calls = check.scope.scripts.iter().any(|script| !script.is_empty());
+    if has_calls && is_missed(CALL_RETURNED) && !A::promise().is_nothing() {
+        let remedy = if !survives_early_timers::<A>() {
+            "The algorithm's fault model lets no timer fire early, so elect a leader in an `Opening`"
+        } else if outcome.is_exhausted {
+            "If a leader must be elected first, allow timers: timers=2"
+        } else {
+            "Raise `max_states` or `max_memory`, or allow timers for an election"
+        };
+        return Some(format!(
+            "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. {remedy}"
+        ));
     }
 
     if check.wipes > 0 && is_missed(LOST_A_DISK) {
         let why = "that needs all other nodes to be up and to have rejoined; allow more timers, or check `has_rejoined` and `max_down`";
-        return Err(format!("no disk was ever lost, because {why}"));
+        return Some(format!("no disk was ever lost, because {why}"));
     }
 
-    // Only an exhaustive search proves that a goal is unreachable.
-    for goal in check.properties.iter().filter(|property| property.is_goal && is_missed(property.name)) {
-        if outcome.is_exhausted {
-            return Err(format!(
-                "no state satisfies the goal {:?} within the budget {budget}: raise the budget, or correct the goal",
-                goal.name
-            ));
+    if let Some(goal) = check.properties.iter().find(|property| property.is_goal && is_missed(property.name))
+    {
+        let name = goal.name;
+        // Only an exhaustive search proves that a goal is unreachable.
+        if !outcome.is_exhausted {
+            return Some(format!("no explored state satisfies the goal {name:?}"));
         }
-        notes.push(format!("no explored state satisfies the goal {:?}", goal.name));
+        return Some(format!(
+            "no state satisfies the goal {name:?} within the budget {budget}: raise the budget, or correct the goal"
+        ));
     }
-    Ok(notes)
+    outcome.recovery_gap.clone()
 }
 
 /// Returns the cluster of a test: three nodes, or the least that the algorithm needs.
@@ -338,8 +353,8 @@ pub(super) fn check_calls(budget: Budget, calls: usize) -> Result<(), String> {
 
 /// Says what an incomplete search has covered exhaustively, and what it has sampled.
 fn describe_incomplete(outcome: &SearchOutcome, remedy: &str) -> String {
-    let Counts { unique, depth, .. } = outcome.counts;
-    let mut covered = format!("exhaustive to depth {} ({unique} states)", depth.saturating_sub(1));
+    let mut covered =
+        format!("exhaustive to depth {} ({} states)", outcome.covered_depth(), outcome.counts.unique);
     if outcome.walk_steps > 0 {
         covered += &format!(", then random walks ({} steps", outcome.walk_steps);
         if let Some(FurtherWalks { budget, steps, .. }) = outcome.further {
@@ -369,7 +384,7 @@ fn remedy<A: Simulated>(
     let try_budget = |budget, max_states| {
         let smaller = check.exhaustive(budget, max_states);
         let outcome = search(&smaller, test, memory)?;
-        let passes = missed_goals(&smaller, &outcome).is_ok();
+        let passes = find_gap(&smaller, &outcome).is_none();
         Ok(Trial { states: outcome.counts.unique, is_exhausted: outcome.is_exhausted, passes })
     };
     Ok(match smaller_budget(budget, min_crashes, check.search_limits.most / 2, &try_budget)? {

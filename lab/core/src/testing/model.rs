@@ -30,8 +30,9 @@ impl<A: Simulated> ModelCheck<A> {
     /// Lets stateright's breadth-first search do this check, without random walks.
     ///
     /// The search ends after [`max_states`](Self::max_states) steps, or at
-    /// [`max_memory`](Self::max_memory), and says which depth it has covered. That may be fewer than ten
-    /// actions, so give the check an [`Opening`](synod_model_check::Opening) to get past an election.
+    /// [`max_memory`](Self::max_memory), and then fails unless it has its [`min_depth`](Self::min_depth).
+    /// It may cover fewer than ten actions, so give the check an [`Opening`](synod_model_check::Opening) to
+    /// get past an election.
     pub fn with_stateright(self) -> Self {
         ModelCheck { uses_stateright: true, ..self }
     }

@@ -38,9 +38,11 @@ use crate::{
 ///
 /// Random walks accompany the breadth-first search from its start, and continue from the rarest states that
 /// they have seen. They find deep bugs, above all with [`look_further`](Self::look_further).
-/// If the search reaches [`max_states`](Self::max_states) or [`max_memory`](Self::max_memory), the check
-/// passes, and prints what was exhaustive and what was sampled. A counterexample is shrunk, and saved in
-/// `synod-failures/`.
+/// A counterexample is shrunk, and saved in `synod-failures/`.
+///
+/// If the search reaches [`max_states`](Self::max_states) or [`max_memory`](Self::max_memory), the check is
+/// inconclusive and fails, unless it asks for sampling with `look_further`, or for a
+/// [`min_depth`](Self::min_depth). It then prints what was exhaustive and what was sampled.
 #[must_use = "call `check` to run it"]
 pub struct ModelCheck<A: Simulated> {
     pub(super) scope: Scope<A::Node>,
@@ -50,6 +52,7 @@ pub struct ModelCheck<A: Simulated> {
     pub(super) properties: Vec<StateProperty<A::Node>>,
     pub(super) recovery: Option<Recovery>,
     pub(super) looks_further: bool,
+    pub(super) min_depth: Option<u64>,
     pub(super) uses_stateright: bool,
 }
 
@@ -83,6 +86,7 @@ impl<A: Simulated> ModelCheck<A> {
             properties: Vec::new(),
             recovery: None,
             looks_further: false,
+            min_depth: None,
             uses_stateright: false,
         }
     }
@@ -141,8 +145,7 @@ impl<A: Simulated> ModelCheck<A> {
         self
     }
 
-    /// Adds a coverage goal. The check fails if no state satisfies it, or says that none did if its search is
-    /// incomplete.
+    /// Adds a coverage goal. The check fails if no explored state satisfies it.
     pub fn sometimes(
         mut self,
         name: &'static str,
@@ -167,7 +170,7 @@ impl<A: Simulated> ModelCheck<A> {
         ModelCheck { recovery: Some(Recovery::NonBlocking), ..self }
     }
 
-    /// Lets half of the random walks exceed the budget.
+    /// Lets half of the random walks exceed the budget, and accepts a search that is cut off at a limit.
     ///
     /// They get seven more timers, one more crash, and on [links like TCP](Node::reconnected) one more drop,
     /// as far as [`FAULTS`](Simulated::FAULTS) and [`TRUSTS_TIMERS`](Simulated::TRUSTS_TIMERS) allow each. A
@@ -175,6 +178,11 @@ impl<A: Simulated> ModelCheck<A> {
     /// algorithm, or one of this check's properties, tolerates.
     pub fn look_further(self) -> Self {
         ModelCheck { looks_further: true, ..self }
+    }
+
+    /// Accepts a search that is cut off at a limit, if it has covered every path of up to this many actions.
+    pub fn min_depth(self, actions: u64) -> Self {
+        ModelCheck { min_depth: Some(actions), ..self }
     }
 
     /// Stops the search when the test process uses this many bytes. The default is 8 GiB, but on Linux at
@@ -203,11 +211,11 @@ impl<A: Simulated> ModelCheck<A> {
     }
 
     /// Runs the check. `Ok(None)` means that it visited every state without a violation, and `Ok(Some(note))`
-    /// says what was left unchecked.
+    /// says what the budget leaves out, or what was only sampled.
     ///
     /// # Errors
-    /// A property is violated, and the error has the shrunk counterexample. Or the check would test nothing,
-    /// or the promise's checker reached no verdict on a history, and the error says why.
+    /// A property is violated, and the error has the shrunk counterexample. Or the check is inconclusive,
+    /// and the error says why.
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
         let calling_test = Test::this();

@@ -1,10 +1,10 @@
 //! [`Sweep`] runs a sweep as a test: first the replay files that earlier failures saved, then the seeds.
 //!
-//! The test also fails if it proves too little: if it has no seeds, too many seeds have no verdict, or runs
-//! are not deterministic.
+//! The test also fails if it proves too little: if it has no seeds, its verdict is inconclusive, or runs are
+//! not deterministic.
 use std::{ops::Range, time::Duration};
 
-use synod_protocol::NodeId;
+use synod_protocol::verdicts::Verdict;
 use synod_simulator::{Config, Fault};
 
 use super::{
@@ -33,16 +33,13 @@ use crate::{
         coverage::Coverage,
         plan::Seeds,
         tally::{Tally, Violated},
+        verdict::Required,
     },
-    verdict::{DETERMINISM, tolerance_allows_wipe},
+    verdict::DETERMINISM,
 };
 
 const SHRINK_SECONDS: &str = "SYNOD_SHRINK_SECONDS";
 const SEARCH_STEPS: &str = "SYNOD_SEARCH_STEPS";
-/// A test fails if more than one in this many seeds has no verdict, unless they are so few that chance
-/// explains them.
-const MAX_UNDECIDED_ONE_IN: u64 = 4;
-const MAX_UNDECIDED: u64 = 2;
 const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own nodes, faults and settings: if the test now sets others, delete the kept file";
 
 /// A simulation test with fault injection. Each seed chooses a cluster, its clients and its faults, unless an
@@ -51,6 +48,9 @@ const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own no
 /// A run checks the invariants after each step, and the clients' history at its end. It also checks liveness:
 /// the faults stop, the nodes that [`Simulated::tolerance`] requires are healed, and clients must then get
 /// responses.
+///
+/// An inconclusive sweep fails too, with the remedy: a checker gave up in some seed, or no seed checked a
+/// property or injected one of the chosen [`faults`](Sweep::faults).
 ///
 /// ```
 /// # use synod_lab_core::prelude::*;
@@ -230,8 +230,8 @@ impl Sweep {
         Sweep { must_vary_all_settings: true, ..self }
     }
 
-    /// Names properties that not every subject offers, each with what it needs. Those that no seed checks get
-    /// a note, and no warning.
+    /// Names properties that not every subject offers, each with what it needs. The sweep passes with a note
+    /// if no seed checks one of them.
     #[doc(hidden)]
     #[must_use]
     pub fn with_optional(self, optional_properties: &'static [(&'static str, &'static str)]) -> Sweep {
@@ -284,7 +284,7 @@ impl Sweep {
         let subject = self.subject;
         let options = Options { keep_going: self.keep_going, ..self.options(start, end)? };
         // The seeds run under a watchdog, because a handler may never return.
-        let Swept { tally, coverage, refused: invalid_config } =
+        let Swept { mut tally, coverage, refused: invalid_config } =
             match hung::sweep(subject, options.clone(), self.poll_interval) {
                 Ok(swept) => swept,
                 Err(hung_seed) => return Err(self.hang_report(hung_seed, &options)),
@@ -293,22 +293,20 @@ impl Sweep {
         if let Some((seed, error)) = invalid_config {
             return Err(format!("seed {seed} has an invalid configuration: {error}"));
         }
-        if !tally.violated.is_empty() {
-            return Err(self.report_failures(&tally, &options));
+        for (name, _) in self.optional_properties {
+            tally.required.remove(&Required::Property((*name).to_owned()));
         }
-        let undecided = tally.undecided.len() as u64;
-        if undecided == tally.runs || undecided > MAX_UNDECIDED.max(tally.runs / MAX_UNDECIDED_ONE_IN) {
-            return Err(self.undecided_report(&tally, &options));
+        match tally.verdict(&coverage) {
+            Verdict::Holds => {}
+            Verdict::NotChecked(why) => return Err(format!("the sweep is inconclusive: {why}")),
+            _ => return Err(self.report_failures(&tally, &options)),
         }
         if self.must_vary_all_settings {
             options.check_all_settings_vary(subject)?;
         }
 
-        if undecided > 0 {
-            println!("{undecided} of {} seeds could not be checked", tally.runs);
-        }
         self.print_notes(&tally, &options);
-        self.print_gaps(&tally, &coverage, &options);
+        self.print_gaps(&tally, &coverage);
         Ok(())
     }
 
@@ -333,38 +331,16 @@ impl Sweep {
         }
     }
 
-    /// Prints the properties, faults and coverage goals that a passing sweep has hardly tested, or not at
-    /// all.
-    fn print_gaps(&self, tally: &Tally, coverage: &Coverage, options: &Options) {
-        let is_unchecked =
-            |name| coverage.iter().any(|checked| checked.property == name && checked.seeds() == 0);
-        let unchecked =
-            Vec::from_iter(self.optional_properties.iter().filter(|&&(name, _)| is_unchecked(name)));
+    /// Prints the properties that are outside the question of a passing sweep, and its unreached goals.
+    fn print_gaps(&self, tally: &Tally, coverage: &Coverage) {
+        let mut unchecked = Vec::new();
+        for checked in coverage.iter().filter(|checked| checked.seeds() == 0) {
+            let optional = self.optional_properties.iter().find(|(name, _)| *name == checked.property);
+            let why = optional.map_or_else(|| checked.reason(), |(_, needs)| format!("needs {needs}"));
+            unchecked.push(format!("{} ({why})", checked.property));
+        }
         if !unchecked.is_empty() {
-            let names =
-                Vec::from_iter(unchecked.iter().map(|(name, needs)| format!("{name} (needs {needs})")));
-            print_uncaptured(&format!("note: {}: not checked: {}", self.test.name, names.join(", ")));
-        }
-
-        // The last warning counts the failures that a guided search found, but could not reproduce.
-        for warning in coverage.warnings(tally.runs).into_iter().chain(tally.unrepeated_failures()) {
-            if !unchecked.iter().any(|(name, _)| warning.starts_with(name)) {
-                print_uncaptured(&format!("warning: {}: {warning}", self.test.name));
-            }
-        }
-
-        let subject = self.subject;
-        let can_lose_a_disk = |nodes: u32| {
-            let tolerance = (subject.fault_tolerance)(&Default::default(), nodes);
-            (1..=nodes).any(|node| tolerance_allows_wipe(&tolerance, nodes, NodeId(node)))
-        };
-        // A cluster with several roles may have a disk to spare only in the largest of the usual sizes.
-        let mut sizes = subject.min_nodes.max(5)..=subject.min_nodes.max(7);
-        if options.faults.contains(&Fault::Wipe) && !sizes.any(can_lose_a_disk) {
-            print_uncaptured(&format!(
-                "warning: {} has `Fault::Wipe` among its faults, but its `tolerance` needs every disk, so none was replaced",
-                subject.name
-            ));
+            print_uncaptured(&format!("note: {}: not checked: {}", self.test.name, unchecked.join(", ")));
         }
 
         let unreached_goals: Vec<_> = tally.sometimes.unreached().collect();
@@ -390,28 +366,6 @@ impl Sweep {
             overrides: self.overrides.clone(),
             ..Options::new(self.subject, Seeds { from, to })
         })
-    }
-
-    /// Says how many seeds have no verdict, and what the first of them left unchecked.
-    fn undecided_report(&self, tally: &Tally, options: &Options) -> String {
-        let (undecided, runs) = (tally.undecided.len() as u64, tally.runs);
-        let mut report = if undecided == runs {
-            format!("none of the {runs} seeds could be checked")
-        } else {
-            format!("{undecided} of {runs} seeds could not be checked, which is more than a quarter")
-        };
-
-        let first = tally.undecided.iter().copied().min().unwrap_or_default();
-        // The first undecided seed runs again on its own, to learn which properties it left unchecked, and
-        // why.
-        let only_first_seed =
-            Options { seeds: Seeds { from: first, to: first.saturating_add(1) }, ..options.clone() };
-        if let Ok(Swept { coverage, .. }) = hung::sweep(self.subject, only_first_seed, self.poll_interval) {
-            let unchecked = coverage.iter().filter(|checked| checked.not_checked > 0);
-            report.extend(unchecked.map(|checked| format!("\n  {}: {}", checked.property, checked.reason())));
-        }
-        report
-            + "\nFewer `clients` or `operations` make a history easier to check. `Simulated::tolerance` says how many nodes may fail for good"
     }
 
     /// Reports the first failure of each kind, and how many seeds have each.

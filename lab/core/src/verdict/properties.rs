@@ -55,6 +55,20 @@ impl<'a> RunEnd<'a> {
         }
     }
 
+    /// Says why a checker gave up on the run, and what helps.
+    pub(crate) fn why_undecided(&self, history: &Judged) -> Option<String> {
+        if let Some(stopped) = &self.stopped {
+            return Some(format!(
+                "{stopped}; look for retries or timers that multiply, or raise the setting max_steps"
+            ));
+        }
+        if let Judged::Undecided(why) = history {
+            return Some(format!("{why}; fewer clients or operations make a history easier to check"));
+        }
+        let Some(Liveness::TooFewLeft { ended }) = self.liveness else { return None };
+        Some(format!("{}; damage fewer disks, or correct `Simulated::tolerance`", too_few_left(*ended)))
+    }
+
     /// Says why the run did not go on to its end. Convergence is checked last, so its violation cuts nothing
     /// short.
     fn why_ended_early(&self) -> Option<String> {
@@ -75,6 +89,28 @@ impl Properties {
             consistency: (!promise.is_nothing()).then(|| promise.property()),
             has_convergence_check: A::disagreement().is_some(),
         }
+    }
+
+    /// Returns the verdict on a whole run. An invariant that its observer reports as not checked does not
+    /// apply to the run, and liveness may be turned off, so neither makes it inconclusive.
+    pub(crate) fn overall(&self, end: &RunEnd<'_>, history: &Judged, verdicts: &Verdicts) -> Verdict {
+        if let Some((property, _)) = verdicts.iter().find(|(_, it)| matches!(it, Verdict::Violated(_))) {
+            return Verdict::Violated(format!("{property} is violated"));
+        }
+        if let Some(why) = end.why_undecided(history) {
+            return Verdict::NotChecked(why);
+        }
+        if let Some(property) = self.consistency
+            && !end.has_answers
+        {
+            let why =
+                format!("{property} was not checked, because no call was answered; make the run longer");
+            return Verdict::NotChecked(why);
+        }
+
+        let unmet = end.requirements.map(Verdicts::not_checked).unwrap_or_default();
+        let describe = |(names, why): &(String, &str)| format!("{names} was not checked, because {why}");
+        Verdict::holds_unless_unchecked(unmet.first().map(describe))
     }
 
     /// Returns the verdicts on a run. `history` is the verdict on the clients' history, or `None` if that was

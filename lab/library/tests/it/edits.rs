@@ -9,7 +9,7 @@ use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, DataType, Io, Library};
 use synod_tests_child::{Program, lines_labelled};
 
-use crate::{assert_seeds_pass, failure_report, headline, replicas::decode_u64};
+use crate::{assert_seeds_pass, failure_report, headline, replicas::decode_u64, sweep_seeds};
 
 const ON: u64 = 1;
 const OFF: u64 = 0;
@@ -90,9 +90,11 @@ fn edits_that_are_never_synced_or_that_a_merge_wipes_are_lost() {
 }
 
 #[test]
-fn without_a_version_lost_edits_pass() {
-    let seeds = 2;
-    assert_seeds_pass(counter_cluster(Bug::MergeClearsCounts).setting("version", [OFF]), seeds);
+fn without_a_version_a_sweep_is_inconclusive_unless_edits_may_be_lost() {
+    let (cluster, seeds) = (counter_cluster(Bug::MergeClearsCounts).setting("version", [OFF]), 2);
+    let report = sweep_seeds(cluster.clone(), seeds).expect_err("lost edits would pass");
+    assert!(report.contains("inconclusive") && report.contains("`DataType::version`"), "{report}");
+    assert_seeds_pass(cluster.may_lose_edits(), seeds);
 }
 
 /// A sweep writes its notes directly to stderr, past the test harness's capture. This test therefore runs
@@ -105,7 +107,6 @@ fn a_sweep_notes_what_it_has_not_checked() {
         assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
         String::from_utf8_lossy(&output.stderr).into_owned()
     };
-    assert_snapshot!(lines_labelled(&stderr_of_test("edits::without_a_version_lost_edits_pass"), "note:"), @"note: counts was checked for convergence only, so lost edits pass. To find them, implement `DataType::version` with counters that edits raise");
     assert_eq!(lines_labelled(&stderr_of_test("edits::synced_edits_survive"), "note:"), "");
     let notes = stderr_of_test("services::a_service_is_checked_against_its_model");
     assert!(!notes.contains("warning"), "{notes}");

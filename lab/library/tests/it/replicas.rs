@@ -45,7 +45,7 @@ pub(crate) fn counter_cluster(
     let hook: Arc<Hook> = Arc::new(hook);
     let boot =
         move |boot: &Boot| Counter { count: 0, peers: boot.peers(), hook_state: [0; 16], hook: hook.clone() };
-    Cluster::data_type("counter", boot).label(|bytes| decode_u64(bytes).to_string())
+    Cluster::data_type("counter", boot).may_lose_edits().label(|bytes| decode_u64(bytes).to_string())
 }
 
 pub(crate) fn decode_u64(bytes: &[u8]) -> u64 {
@@ -160,7 +160,8 @@ fn seeds_draw_every_value_of_a_setting() {
         Counter { count: 0, peers: boot.peers(), hook_state: [0; 16], hook: Arc::new(|_, _, _| {}) }
     };
     // The second list replaces the first, so the seeds see the bits 1, 2 and 4, and never 8.
-    assert_seeds_pass(Cluster::data_type("counter", boot).setting("bit", [8]).setting("bit", [1, 2, 4]), 8);
+    let cluster = Cluster::data_type("counter", boot).may_lose_edits();
+    assert_seeds_pass(cluster.setting("bit", [8]).setting("bit", [1, 2, 4]), 8);
     assert_eq!(seen.load(Relaxed), 7);
 }
 

@@ -8,13 +8,16 @@ use synod_lab_core::{
     counterexample::MAX_ROWS,
     explore::{CheckReport, Found, FurtherWalks, Listed},
     protocol::verdicts::{Verdict, Verdicts},
-    styles::{BAD, GOOD, UNSURE, count},
+    styles::{BAD, DIM, GOOD, UNSURE, count},
     verdict::LIVENESS,
 };
 use synod_model_check::{ASSERTION, Budget, Counts, Engine};
 use synod_simulator::Config;
 
-use crate::{commands::grouped, exit::Exit};
+use crate::{
+    commands::{grouped, verdict},
+    exit::Exit,
+};
 
 /// The result of a check, with its files and its speed.
 pub(super) struct Report {
@@ -56,12 +59,17 @@ impl Report {
         self.exploration.is_exhausted && !self.was_interrupted
     }
 
+    fn verdict(&self) -> Verdict {
+        if self.was_interrupted && self.exploration.found.is_none() {
+            return Verdict::NotChecked("the search was interrupted".to_owned());
+        }
+        self.exploration.verdict()
+    }
+
     pub(super) fn exit(&self) -> Exit {
-        match &self.exploration.found {
-            Some(_) => Exit::Violated,
-            None if self.was_interrupted => Exit::Interrupted,
-            None if self.was_interrupted || !self.exploration.is_conclusive() => Exit::Inconclusive,
-            None => Exit::Holds,
+        match Exit::from(&self.verdict()) {
+            Exit::Inconclusive if self.was_interrupted => Exit::Interrupted,
+            exit => exit,
         }
     }
 
@@ -146,35 +154,33 @@ impl Report {
             lines.push(String::new());
         }
 
-        match &self.exploration.found {
-            Some(found) => self.describe_violation(subject, found, &mut lines),
-            None if explored.has_undecided_history => {
-                for (name, reason) in &explored.unchecked {
-                    lines.push(format!("{UNSURE}? not checked{UNSURE:#}: {name}: {reason}"));
-                }
-                if !self.is_exhausted() {
-                    self.describe_incomplete(&mut lines);
-                }
+        match (&explored.found, self.verdict()) {
+            (Some(found), _) => self.describe_violation(subject, found, &mut lines),
+            (None, Verdict::NotChecked(why)) if self.is_exhausted() => {
+                lines.push(format!("{UNSURE}? inconclusive{UNSURE:#}: {why}"));
             }
-            None if self.is_exhausted() => {
-                let verdicts = explored.verdicts();
-                let skipped = verdicts.not_checked();
-                for (names, reason) in &skipped {
-                    lines.push(format!("{UNSURE}? not checked{UNSURE:#}: {names}: {reason}"));
-                }
-                let holds = if skipped.is_empty() { "holds" } else { "the rest holds" };
-                lines.push(format!("{GOOD}✓ {holds}{GOOD:#} in every state within these bounds"));
-                if let Some(Listed { name, about, .. }) = &self.next {
-                    lines.push(format!(
-                        "  next       {} check {} --scope {name} ({about})",
-                        program(),
-                        self.algorithm
-                    ));
-                }
-            }
-            None => self.describe_incomplete(&mut lines),
+            (None, Verdict::Holds) => self.describe_success(&mut lines),
+            (None, _) => self.describe_incomplete(&mut lines),
         }
         lines.join("\n") + "\n"
+    }
+
+    fn describe_success(&self, lines: &mut Vec<String>) {
+        let verdicts = self.exploration.verdicts();
+        let left_out = verdicts.not_checked();
+        for (names, reason) in &left_out {
+            lines.push(format!("{DIM}- not checked{DIM:#}: {names}: {reason}"));
+        }
+
+        let holds = if left_out.is_empty() { "holds" } else { "the rest holds" };
+        lines.push(format!("{GOOD}✓ {holds}{GOOD:#} in every state within these bounds"));
+        if let Some(Listed { name, about, .. }) = &self.next {
+            lines.push(format!(
+                "  next       {} check {} --scope {name} ({about})",
+                program(),
+                self.algorithm
+            ));
+        }
     }
 
     /// Says what was exhaustive, and what was only sampled.
@@ -247,7 +253,7 @@ impl Report {
             .sometimes
             .iter()
             .map(|about| json!({ "name": about.name, "came_about": about.did, "depth": about.depth }));
-        json!({
+        let document = json!({
             "schema": "synod.check/1",
             "algorithm": self.algorithm,
             "scope": explored.scope,
@@ -255,11 +261,6 @@ impl Report {
             "budget": self.budget_json(None),
             "bounds": self.bounds(),
             "engine": self.engine(),
-            "verdict": match self.exit() {
-                Exit::Holds => "holds",
-                Exit::Violated => "violated",
-                _ => "inconclusive",
-            },
             "states": explored.counts.unique,
             "steps": explored.counts.generated,
             "depth": explored.counts.depth,
@@ -283,6 +284,7 @@ impl Report {
                 "replayable": found.can_be_replayed,
             })),
             "files": self.files,
-        })
+        });
+        verdict::added_to(document, &self.verdict())
     }
 }

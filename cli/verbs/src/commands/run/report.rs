@@ -5,10 +5,10 @@ use bytesize::ByteSize;
 use serde_json::{Map, Value, json};
 use synod_lab_core::{
     Entry, commands,
-    promise::Judged,
+    protocol::verdicts::Verdict,
     styles::{BAD, BOLD, DIM, GOOD, UNSURE, count},
 };
-use synod_simulator::{Config, Counts, Fault, Liveness};
+use synod_simulator::{Config, Counts, Fault};
 use synod_telemetry::span::TraceId;
 
 use super::{
@@ -18,7 +18,7 @@ use super::{
     verdicts::{self, Line},
 };
 use crate::{
-    commands::{fault_model, grouped},
+    commands::{fault_model, grouped, verdict},
     exit::Exit,
 };
 
@@ -28,6 +28,8 @@ pub(super) struct Report {
     pub(super) options: Options,
     pub(super) config: Config,
     pub(super) run: synod_lab_core::run::Run,
+    /// The verdict on the run, and on whether it had the faults that the user asked for.
+    pub(super) verdict: Verdict,
     /// The files that were written. `None`: no files were wanted.
     pub(super) written: Option<Vec<Written>>,
     /// The result of the export. `None`: no endpoint was named.
@@ -45,24 +47,9 @@ pub(super) struct Written {
 
 impl Report {
     pub(super) fn exit(&self) -> Exit {
-        match (self.verdict(), &self.exported) {
+        match (Exit::from(&self.verdict), &self.exported) {
             (Exit::Holds, Some(exported)) if exported.has_failed() => Exit::Environment,
             (exit, _) => exit,
-        }
-    }
-
-    /// Returns the exit code of the run itself, regardless of errors with its files.
-    fn verdict(&self) -> Exit {
-        let liveness = &self.run.liveness;
-        let promise = &self.run.promise.1;
-        if self.run.violation.is_some() || liveness.is_stuck() || matches!(promise, Judged::Broken(_)) {
-            Exit::Violated
-        } else if self.config.reached_step_limit(&self.run.counts, self.run.end) {
-            Exit::Inconclusive
-        } else if matches!(promise, Judged::Kept(_)) && !matches!(liveness, Liveness::TooFewLeft { .. }) {
-            Exit::Holds
-        } else {
-            Exit::Inconclusive
         }
     }
 
@@ -140,11 +127,12 @@ impl Report {
                 _ if name == self.run.promise.0 && verdicts::promises_nothing(&self.run) => ("-", DIM),
                 Some(true) => ("✓", GOOD),
                 Some(false) => ("✗", BAD),
+                None if self.run.verdict == Verdict::Holds => ("-", DIM),
                 None => ("?", UNSURE),
             };
             writeln!(out, "{style}{mark} {name:<16}{style:#} {why}")?;
         }
-        let is_violated = self.verdict() == Exit::Violated;
+        let is_violated = matches!(self.verdict, Verdict::Violated(_));
         if is_violated {
             writeln!(out, "{BAD}seed {} violates a property{BAD:#}", self.options.seed)?;
             // Some classes of faults are on all the time, and others are injected by the scenario.
@@ -184,7 +172,7 @@ impl Report {
         if !verbose {
             writeln!(out, "more detail  {command} --verbose")?;
         }
-        Ok(())
+        writeln!(out, "{}", verdict::line(&self.verdict))
     }
 
     /// Returns the id of the violation's trace, and where to find it. An export has other ids than the files.
@@ -282,8 +270,8 @@ impl Report {
     /// Returns the report as JSON, as one document.
     pub(super) fn json(&self, verbose: bool) -> Value {
         let counts = &self.run.counts;
-        let verdict = |Line { name, holds, why }| (name.to_owned(), json!({ "holds": holds, "why": why }));
-        let mut verdicts: Map<String, Value> = verdicts::lines(&self.run).into_iter().map(verdict).collect();
+        let to_entry = |Line { name, holds, why }| (name.to_owned(), json!({ "holds": holds, "why": why }));
+        let mut verdicts: Map<String, Value> = verdicts::lines(&self.run).into_iter().map(to_entry).collect();
         // Programs find under this key every violation that ends a run, also one of convergence.
         if let Some(violation) = &self.run.violation {
             verdicts["invariants"] = json!({ "holds": false, "why": violation.to_string() });
@@ -296,11 +284,6 @@ impl Report {
             "command": self.options.command(),
             "seed": self.options.seed,
             "trace_hash": format!("{:016x}", self.run.trace_hash),
-            "verdict": match self.verdict() {
-                Exit::Holds => "holds",
-                Exit::Violated => "violated",
-                _ => "inconclusive",
-            },
             "verdicts": verdicts,
             "properties": &self.run.verdicts,
             "messages": {
@@ -330,6 +313,6 @@ impl Report {
         if let Value::Object(document) = &mut document {
             document.extend(self.run.summary.clone());
         }
-        document
+        verdict::added_to(document, &self.verdict)
     }
 }
