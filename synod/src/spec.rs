@@ -70,7 +70,7 @@ fn check_module(file: &Path) {
 ///
 /// # Panics
 /// The spec does not allow a step: with the seed, the step, the conjunct that is false, and the state of the
-/// spec. Or there is no verdict: the trace spec cannot be read, no run has an action, or a run leaves the
+/// spec. Or a run violates an invariant. Or there is no verdict: the trace spec cannot be read, no run has an action, or a run leaves the
 /// spec after a fault that the algorithm is not made for.
 #[track_caller]
 pub fn validate<A: Conforms>(seeds: Range<u64>) {
@@ -135,6 +135,14 @@ fn accepted_actions<A: Conforms>(specs: &SpecDir, seed: u64) -> Vec<String> {
             );
         }
         Err(error) => panic!("seed {seed}: {error}"),
+    }
+    if let Some(violation) = run.violation {
+        panic!(
+            "seed {seed}: {}.tla allows a run that violates {}: {}",
+            A::SPEC,
+            violation.property,
+            violation.message()
+        );
     }
 
     events.iter().filter_map(|event| event["action"].as_str()).map(str::to_owned).collect()

@@ -42,7 +42,7 @@ pub(crate) mod sweep;
 pub(crate) mod trace;
 #[cfg(any(feature = "spec", feature = "formal"))]
 pub(crate) mod whole_run;
-mod verdict;
+pub(crate) mod verdict;
 
 /// Returns whether progress can be shown on a terminal.
 fn is_terminal() -> bool {

@@ -456,7 +456,8 @@ fn check_isolation(model: Model, history: &TransactionHistory) -> Judged {
             Judged::Kept(format!("{transactions} transactions took place, and are {model}"))
         }
         transactions::Verdict::NoAnomalyFound => {
-            Judged::Kept(format!("{transactions} transactions took place: no anomaly against {model}"))
+            let gap = report.gap(model).map(|gap| gap.to_string());
+            Judged::Undecided(format!("{model} is not decided: {}", gap.unwrap_or_default()))
         }
         transactions::Verdict::Violated(kinds) => {
             let anomaly = report.anomalies.iter().find(|anomaly| kinds.contains(&anomaly.kind));

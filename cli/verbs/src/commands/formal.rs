@@ -18,7 +18,7 @@ use indicatif::ProgressBar;
 use serde_json::Value;
 use synod_lab_core::memory::default_limit;
 
-use super::{check::progress, grouped, interruptible, open_bytes, verdict_word};
+use super::{check::progress, grouped, interruptible, open_bytes, verdict};
 use crate::{
     args::{bytes, integer_in},
     exit::Exit,
@@ -114,7 +114,10 @@ impl SearchLimiter<'_> {
             Some(false) => Exit::Violated,
             None => Exit::Inconclusive,
         };
-        report.json["verdict"] = verdict_word(exit).into();
+        report.json["verdict"] = verdict::word(exit).into();
+        if report.has_requirements {
+            report.row("verdict", verdict::word(exit));
+        }
         report.json["stopped"] = stop.into();
         print!("{}", if is_json { format!("{:#}\n", report.json) } else { report.text });
         exit
@@ -127,13 +130,21 @@ struct Report {
     json: Value,
     /// Whether all required properties hold, if that is known.
     verdict: Option<bool>,
+    /// A report that only steps or describes a model ends without a verdict.
+    has_requirements: bool,
     /// A limit of the library that ended the work.
     stop: Option<String>,
 }
 
 impl Report {
     fn new(title: &str) -> Report {
-        Report { text: format!("{title}\n\n"), json: Value::Null, verdict: Some(true), stop: None }
+        Report {
+            text: format!("{title}\n\n"),
+            json: Value::Null,
+            verdict: Some(true),
+            has_requirements: false,
+            stop: None,
+        }
     }
 
     fn row(&mut self, name: &str, text: &str) {
@@ -149,6 +160,7 @@ impl Report {
 
     /// Combines a result with the verdict: a violation outranks unknown (`None`), which outranks success.
     fn require(&mut self, holds: Option<bool>) {
+        self.has_requirements = true;
         if self.verdict != Some(false) && holds != Some(true) {
             self.verdict = holds;
         }

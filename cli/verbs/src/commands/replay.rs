@@ -20,7 +20,7 @@ use synod_lab_core::{
 };
 use synod_protocol::{NodeId, verdicts::Verdict};
 
-use super::{algorithm_in, open, origin, verdict_word};
+use super::{algorithm_in, open, origin, verdict};
 use crate::{
     args::{integer_in, node},
     exit::{self, Exit},
@@ -125,7 +125,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
             replayed.violation.as_ref().is_some_and(|violation| violation.is_same(&found.violation));
         let document = json!({
             "schema": "synod.replayed/1",
-            "verdict": verdict_word(exit),
+            "verdict": verdict::word(exit),
             "reason": reason,
             "violation": replayed.violation,
             "as_told": is_same,

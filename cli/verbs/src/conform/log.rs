@@ -45,6 +45,7 @@ pub(super) fn conform(args: &ConformArgs, spec: &Path) -> Exit {
         println!("{:#}", document(&report, exit));
     } else {
         print(&report, spec);
+        println!("verdict: {}", crate::commands::verdict::word(exit));
     }
     exit
 }

@@ -27,7 +27,7 @@ pub fn actions_of_seed<A: Conforms>(seed: u64) -> Result<Recorded, ConfigError> 
     // `A::LIARS` names.
     let byzantine_nodes = &config.liars.plan;
     let mut translator = Actions::<A>::of(&node_settings).with_liars(byzantine_nodes);
-    simulate::<A>(&config, node_settings.clone(), &mut translator)?;
+    let outcome = simulate::<A>(&config, node_settings.clone(), &mut translator)?;
     let actions = translator.finish();
 
     Ok(Recorded {
@@ -40,6 +40,7 @@ pub fn actions_of_seed<A: Conforms>(seed: u64) -> Result<Recorded, ConfigError> 
         actions,
         // Unlike a trace file of a long run, this recording omits no step.
         left_out_from: None,
+        violation: outcome.violation,
     })
 }
 

@@ -25,6 +25,8 @@ pub struct Recorded {
     pub actions: Vec<(u64, Json)>,
     /// The first step that the trace omits. After it, the trace has excerpts at most.
     pub left_out_from: Option<u64>,
+    /// The violation that has ended a simulated run. It is not read from a trace.
+    pub violation: Option<synod_protocol::Violation>,
 }
 
 /// Why a trace cannot be validated.
@@ -105,7 +107,7 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
 
     let actions = actions.finish();
     let constants = with_liars(A::constants_of_run(&config, nodes, &actions), A::LIARS, &byzantine_nodes);
-    Ok(Recorded { nodes, constants, actions, left_out_from })
+    Ok(Recorded { nodes, constants, actions, left_out_from, violation: None })
 }
 
 /// Adds the constant that holds the Byzantine nodes, if the spec has one.

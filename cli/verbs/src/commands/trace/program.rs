@@ -21,7 +21,7 @@ use super::{
     write_order,
 };
 use crate::{
-    commands::{grouped, verdict_word},
+    commands::{grouped, verdict},
     exit::Exit,
     failure::Failure,
     film, lin,
@@ -130,7 +130,7 @@ fn compare(merged: &Merged, a: usize, b: usize, as_json: bool, exit: Exit) -> Re
             Some(json!({ "number": step, "process": name, "what": text, "file": file, "line": line.number }))
         });
         document["path_is_complete"] = is_complete.into();
-        document["verdict"] = verdict_word(exit).into();
+        document["verdict"] = verdict::word(exit).into();
         return print(|out| writeln!(out, "{document:#}"));
     }
     let width = name_width(merged);
