@@ -85,8 +85,7 @@ macro_rules! dot_store {
 ///
 /// To save or send the struct, derive serde's traits with `#[serde(remote = "Self")]`, and write `saved`.
 /// The macro then implements them, and [refuses the fields of a newer program](crate::deserialize_strictly).
-/// A plain `derive(Deserialize)` would drop those, and does not compile. Leave out
-/// `deny_unknown_fields`, which would refuse the struct's own data in CBOR. The `where` of a generic struct must
+/// A plain `derive(Deserialize)` would drop those, and does not compile. The `where` of a generic struct must
 /// make its parameters `Serialize + DeserializeOwned`.
 ///
 /// A [`DocumentVersion`](crate::DocumentVersion) calls each field by the name under which serde saves it, so
@@ -126,15 +125,18 @@ macro_rules! lattice {
             use ::core::result::Result;
             use $crate::__private::serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-            // Each call below goes to the inherent function that `remote = "Self"` has derived.
+            // Each call on `Self` below goes to the inherent function that `remote = "Self"` has derived.
             impl $(<$($parameter),+>)? Serialize for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
                 fn serialize<Format: Serializer>(&self, format: Format) -> Result<Format::Ok, Format::Error> {
-                    Self::serialize(self, $crate::__private::Marking::new(format))
+                    $crate::__private::write_derived(self, format)
                 }
             }
             impl $(<$($parameter),+>)? $crate::__private::Derived for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
                 const FIELDS: usize = [$(::core::stringify!($field)),+].len();
 
+                fn write<Format: Serializer>(&self, format: Format) -> Result<Format::Ok, Format::Error> {
+                    Self::serialize(self, format)
+                }
                 fn read<'de, Format: Deserializer<'de>>(format: Format) -> Result<Self, Format::Error> {
                     Self::deserialize(format)
                 }
@@ -259,13 +261,13 @@ pub mod __private {
     use core::marker::PhantomData;
 
     pub use serde;
-    use serde::{Deserialize, Deserializer, Serialize};
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
     use crate::{
         Dot, DotStore, Lattice,
-        marks::{First, read_marked},
+        marks::{First, Marking, read_marked},
     };
-    pub use crate::{loaded::Loaded, marks::Marking, saved_names::Struct};
+    pub use crate::{loaded::Loaded, saved_names::Struct};
 
     /// Tells whether serde can read `T`: the inherent constant hides that of [`NotRead`] only if it can.
     #[derive(Debug)]
@@ -281,11 +283,23 @@ pub mod __private {
 
     impl<T> NotRead for Type<T> {}
 
-    /// A struct with the reader that serde has derived for it.
+    /// A struct with the writer and the reader that serde has derived for it.
     pub trait Derived: Lattice + Serialize {
         const FIELDS: usize;
 
+        fn write<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error>;
         fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error>;
+    }
+
+    fn first_of<T: Derived>() -> First {
+        First::of(|digest| T::default().write(digest))
+    }
+
+    pub fn write_derived<T: Derived, S: Serializer>(document: &T, serializer: S) -> Result<S::Ok, S::Error> {
+        if serializer.is_human_readable() {
+            return document.write(serializer);
+        }
+        document.write(Marking::new(serializer, first_of::<T>(), T::FIELDS))
     }
 
     pub fn read_derived<'de, T: Derived, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
@@ -294,7 +308,7 @@ pub mod __private {
         struct Unchecked<T: Derived>(#[serde(deserialize_with = "read")] T);
 
         fn read<'de, T: Derived, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
-            read_marked(deserializer, First::List, T::FIELDS, |format| T::read(format))
+            read_marked(deserializer, first_of::<T>(), T::FIELDS, |format| T::read(format))
         }
 
         let Unchecked(mut document) = crate::deserialize_strictly(deserializer)?;

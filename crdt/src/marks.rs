@@ -18,6 +18,9 @@ use digest::Digest;
 mod list;
 pub(crate) use list::MarkedList;
 
+mod named;
+use named::WithoutMarks;
+
 mod unmarked;
 use unmarked::Unmarked;
 
@@ -28,11 +31,24 @@ const BEFORE_LIST: u64 = u32::MAX as u64;
 /// No option has this tag.
 const BEFORE_OPTION: u8 = u8::MAX;
 
+/// A positional format is asked for this many fields, since their number depends on whether there are marks.
+pub(crate) const ANNOUNCED_FIELDS: usize = 1_000;
+
 /// The first value of a struct. The first mark takes its place, and so needs the same width.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum First {
     List,
     Option,
+}
+
+impl First {
+    /// Looks at the empty state of a struct, which `write` serializes without marks.
+    pub(crate) fn of(write: impl FnOnce(&mut Digest) -> fmt::Result) -> First {
+        let mut digest = Digest::new();
+        // A value that cannot be serialized fails again in the real format, which reports it.
+        let _ = write(&mut digest);
+        digest.first.unwrap_or(First::List)
+    }
 }
 
 enum Mark {
@@ -56,21 +72,18 @@ pub(crate) const NAMES: [Name; 2] = ["synod.begin", "synod.end"];
 
 /// Wraps the serializer of a struct, and then that of its fields.
 #[derive(Debug)]
-pub struct Marking<S> {
+pub(crate) struct Marking<S> {
     inner: S,
-    is_binary: bool,
+    is_marked: bool,
     first: First,
+    fields: usize,
     digest: Digest,
 }
 
 impl<S: Serializer> Marking<S> {
     /// Leaves a human-readable format as it is.
-    pub fn new(inner: S) -> Self {
-        Marking::before(First::List, inner)
-    }
-
-    pub(crate) fn before(first: First, inner: S) -> Self {
-        Marking { is_binary: !inner.is_human_readable(), inner, first, digest: Digest::new() }
+    pub(crate) fn new(inner: S, first: First, fields: usize) -> Self {
+        Marking { is_marked: !inner.is_human_readable(), inner, first, fields, digest: Digest::new() }
     }
 }
 
@@ -93,26 +106,29 @@ impl<S: Serializer> Serializer for Marking<S> {
     type SerializeTupleStruct = Marking<S::SerializeTupleStruct>;
 
     fn serialize_struct(self, name: Name, len: usize) -> Result<Self::SerializeStruct, S::Error> {
-        let Marking { inner, is_binary, first, digest } = self;
-        let mut inner = inner.serialize_struct(name, if is_binary { len + NAMES.len() } else { len })?;
-        if is_binary {
+        let Marking { inner, is_marked, first, fields, digest } = self;
+        // Only a format with lengths can leave a field out. Its reader would take the second mark for that field.
+        let is_marked = is_marked && len == fields;
+        let mut inner = inner.serialize_struct(name, if is_marked { len + NAMES.len() } else { len })?;
+        if is_marked {
             inner.serialize_field(NAMES[0], &Mark::Begin(first))?;
         }
-        Ok(Marking { inner, is_binary, first, digest })
+        Ok(Marking { inner, is_marked, first, fields, digest })
     }
 
     fn serialize_tuple_struct(self, name: Name, len: usize) -> Result<Self::SerializeTupleStruct, S::Error> {
-        let Marking { inner, is_binary, first, digest } = self;
+        let Marking { inner, is_marked, first, fields, digest } = self;
+        let is_marked = is_marked && len == fields;
         let mut inner =
-            inner.serialize_tuple_struct(name, if is_binary { len + NAMES.len() } else { len })?;
-        if is_binary {
+            inner.serialize_tuple_struct(name, if is_marked { len + NAMES.len() } else { len })?;
+        if is_marked {
             inner.serialize_field(&Mark::Begin(first))?;
         }
-        Ok(Marking { inner, is_binary, first, digest })
+        Ok(Marking { inner, is_marked, first, fields, digest })
     }
 
     fn is_human_readable(&self) -> bool {
-        !self.is_binary
+        self.inner.is_human_readable()
     }
 
     forward_writing! { S::Ok:
@@ -138,14 +154,14 @@ impl<S: SerializeStruct> SerializeStruct for Marking<S> {
     type Error = S::Error;
 
     fn serialize_field<T: Serialize + ?Sized>(&mut self, name: Name, value: &T) -> Result<(), S::Error> {
-        if self.is_binary {
+        if self.is_marked {
             self.digest.add(value);
         }
         self.inner.serialize_field(name, value)
     }
 
     fn end(mut self) -> Result<S::Ok, S::Error> {
-        if self.is_binary {
+        if self.is_marked {
             self.inner.serialize_field(NAMES[1], &Mark::End(self.digest.finish()))?;
         }
         self.inner.end()
@@ -157,14 +173,14 @@ impl<S: SerializeTupleStruct> SerializeTupleStruct for Marking<S> {
     type Error = S::Error;
 
     fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), S::Error> {
-        if self.is_binary {
+        if self.is_marked {
             self.digest.add(value);
         }
         self.inner.serialize_field(value)
     }
 
     fn end(mut self) -> Result<S::Ok, S::Error> {
-        if self.is_binary {
+        if self.is_marked {
             self.inner.serialize_field(&Mark::End(self.digest.finish()))?;
         }
         self.inner.end()
@@ -223,7 +239,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Unmarking<'_, D> {
     ) -> Result<V::Value, D::Error> {
         let Unmarking { inner, marks } = self;
         // A binary format looks only at the number of names, and reads no more fields than that.
-        let names = if marks.is_binary { &[""; 1_000] } else { names };
+        let names = if marks.is_binary { &[""; ANNOUNCED_FIELDS] } else { names };
         inner.deserialize_struct(name, names, Unmarking { inner: visitor, marks })
     }
 
@@ -260,7 +276,7 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Unmarking<'_, V> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, fields: A) -> Result<V::Value, A::Error> {
-        self.inner.visit_map(fields)
+        self.inner.visit_map(WithoutMarks(fields))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut fields: A) -> Result<V::Value, A::Error> {

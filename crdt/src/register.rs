@@ -51,7 +51,7 @@ impl<V: Serialize> Serialize for LastWriterWins<V> {
         if self.written.is_none() {
             return stored.serialize(serializer);
         }
-        stored.serialize(Marking::before(First::Option, serializer))
+        stored.serialize(Marking::new(serializer, First::Option, 1))
     }
 }
 

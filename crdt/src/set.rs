@@ -35,7 +35,7 @@ impl<E: Ord + Serialize> Serialize for TwoPhaseSet<E> {
         if *self == TwoPhaseSet::default() {
             return stored.serialize(serializer);
         }
-        stored.serialize(Marking::new(serializer))
+        stored.serialize(Marking::new(serializer, First::List, 2))
     }
 }
 

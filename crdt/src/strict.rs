@@ -275,7 +275,14 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Strict<'_, V> {
             self.tally.note_value();
         }
         self.tally.note_list(self.request);
-        self.inner.visit_seq(around!(elements, self))
+        let mut elements = around!(elements, self);
+        let value = self.inner.visit_seq(&mut elements)?;
+
+        // CBOR's reader lets a tuple end early. Far more are left where the marks have announced too many.
+        if elements.size_hint().is_some_and(|left| (1..marks::ANNOUNCED_FIELDS / 2).contains(&left)) {
+            return Err(A::Error::custom("a tuple has elements that this version of the program would lose"));
+        }
+        Ok(value)
     }
 }
 

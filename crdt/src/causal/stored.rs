@@ -18,7 +18,11 @@ struct Written<S, C> {
 
 impl<S: Serialize> Serialize for Causal<S> {
     fn serialize<Z: Serializer>(&self, serializer: Z) -> Result<Z::Ok, Z::Error> {
-        Written { store: &self.store, context: &self.context }.serialize(Marking::new(serializer))
+        Written { store: &self.store, context: &self.context }.serialize(Marking::new(
+            serializer,
+            First::List,
+            2,
+        ))
     }
 }
 

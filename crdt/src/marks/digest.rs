@@ -6,20 +6,25 @@ use core::{fmt, hash::Hasher};
 
 use serde::{Serialize, Serializer, ser};
 
-use super::{NAMES, Name};
+use super::{First, NAMES, Name};
+
+/// This bit keeps a float apart from the integer that has its bits.
+const FLOAT: i128 = 1 << 100;
 
 #[derive(Debug)]
-pub(super) struct Digest {
+pub(crate) struct Digest {
     hasher: synod_protocol::Digest,
     /// The sum of the digests of the elements so far, while a list is open.
     elements: u64,
     /// The digest of the key whose value comes next, while a map is open.
     key: Option<synod_protocol::Digest>,
+    /// The kind of the first value, once there is one.
+    pub(super) first: Option<First>,
 }
 
 impl Digest {
     pub(super) fn new() -> Digest {
-        Digest { hasher: synod_protocol::Digest::new(0), elements: 0, key: None }
+        Digest { hasher: synod_protocol::Digest::new(0), elements: 0, key: None, first: None }
     }
 
     pub(super) fn of(value: &(impl Serialize + ?Sized)) -> u32 {
@@ -38,6 +43,7 @@ impl Digest {
     }
 
     fn number(&mut self, number: i128) -> fmt::Result {
+        self.first.get_or_insert(First::List);
         self.hasher.write_i128(number);
         Ok(())
     }
@@ -49,6 +55,7 @@ impl Digest {
     }
 
     fn end_list(&mut self) -> fmt::Result {
+        self.first.get_or_insert(First::List);
         self.hasher.write_u64(core::mem::take(&mut self.elements));
         Ok(())
     }
@@ -98,10 +105,10 @@ impl Serializer for &mut Digest {
     }
 
     fn serialize_f32(self, number: f32) -> fmt::Result {
-        self.number(number.to_bits().into())
+        self.number(FLOAT | i128::from(number.to_bits()))
     }
     fn serialize_f64(self, number: f64) -> fmt::Result {
-        self.number(number.to_bits().into())
+        self.number(FLOAT | i128::from(number.to_bits()))
     }
     fn serialize_char(self, letter: char) -> fmt::Result {
         self.serialize_str(letter.encode_utf8(&mut [0; 4]))
@@ -114,6 +121,7 @@ impl Serializer for &mut Digest {
         self.collect_seq(bytes)
     }
     fn serialize_none(self) -> fmt::Result {
+        self.first.get_or_insert(First::Option);
         self.number(0)
     }
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> fmt::Result {

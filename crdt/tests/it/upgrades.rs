@@ -264,6 +264,21 @@ fn a_positional_format_takes_a_hash_set_in_any_order_and_refuses_a_longer_tuple_
         .expect("the same elements");
 }
 
+#[test]
+fn the_marks_fit_the_first_field_and_are_no_unknown_fields() {
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(remote = "Self", deny_unknown_fields)]
+    struct Note {
+        title: LastWriterWins<u8>,
+    }
+    lattice!(saved Note { title });
+
+    // An option's tag has one byte in bincode too, so only such a mark lets its unmarked data be read.
+    assert_eq!(to_allocvec(&Note::default()).expect("plain data")[..2], [u8::MAX, 0]);
+    let named = json!({"synod.begin": 255, "title": {"written": null}, "synod.end": 7});
+    assert_eq!(serde_json::from_value::<Note>(named).ok(), Some(Note::default()));
+}
+
 /// MessagePack writes a struct as a list, and one with a flattened field as a map. JSON reads both forms too.
 #[test]
 fn a_field_of_a_struct_without_names_does_not_stand_in_for_a_lost_one() {
