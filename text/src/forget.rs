@@ -42,6 +42,15 @@ impl Text {
         kept[start..].contains(FORGOTTEN)
     }
 
+    /// Counts the characters that an author has inserted, and that anybody has deleted since.
+    pub(crate) fn deleted_letters_of(&self, agent: u32) -> usize {
+        let mut letters = String::new();
+        for entry in self.history.entries_beyond(agent, 0) {
+            self.push_undeleted(&self.history.entries[*entry as usize], 0, &mut letters);
+        }
+        letters.matches(FORGOTTEN).count()
+    }
+
     /// Returns the operations of these entries, each without what the receiver knows already, and without
     /// deleted text. The entries must include the deletions.
     pub(crate) fn operations_without_deleted(&self, entries: Vec<(u32, u32)>) -> Vec<Operation> {

@@ -16,7 +16,7 @@ use crate::{
 /// What a copy knows about the hash of one author's changes.
 #[derive(Clone, Copy, Debug)]
 struct AuthorHash {
-    /// The hash of all changes. After a forgotten character it is unknown, unless a file of 0.1.3 tells it.
+    /// The hash of all changes. After a forgotten character it is unknown, until a file or a peer tells it.
     sum: Option<u64>,
     /// The number of changes up to the last forgotten character. No shorter prefix has a known hash.
     forgotten_until: u32,

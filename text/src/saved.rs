@@ -6,8 +6,8 @@
 //!
 //! The sessions of each replica follow the deflated part. A file of 0.1.3 or earlier may lack them.
 //!
-//! Format 2 is for a text with forgotten characters. Its deflated part begins with a list of hashes of
-//! authors' changes. Only 0.1.3 filled that list, because a reader could test guesses of deleted text against it.
+//! Format 2 is for a text with forgotten characters. Its deflated part begins with the hashes of those
+//! authors' changes that no session vouches for, since they cannot be computed from the rest.
 //!
 //! An edit whose author knew all of the history before it is written by index, such as "three characters at
 //! 17". Loading the text carries it out again. All other edits are written with the names of the characters.
@@ -15,7 +15,7 @@
 //! The history is stored in three columns: a header for each run of edits, the indexes (each as its
 //! difference from the expected one), and the edits by name.
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     hash::{BuildHasher, RandomState},
     io::{Read, Write},
 };
@@ -41,15 +41,24 @@ impl Text {
     /// [loads](Text::load) the file has *forgotten* them. It keeps their ids and places, and so still merges
     /// with every other copy.
     ///
-    /// The file shows how much was deleted, and where.
+    /// The file shows how much was deleted, and where. If this copy got all changes of an author through
+    /// [`apply`](Text::apply) or from a file without tags, and 100 of their letters are deleted, it also has a
+    /// 64-bit hash of these changes. That confirms only a guess of all those letters at once.
     pub fn save(&self) -> Vec<u8> {
         let mut inserted = String::new();
-        let mut format = WITHOUT_HASHES;
+        let mut forgetting = BTreeSet::new();
         for entry in &self.history.entries {
             if self.push_undeleted(entry, 0, &mut inserted) {
-                format = WITH_HASHES;
+                forgetting.insert(entry.agent);
             }
         }
+
+        let mut hashes = Vec::new();
+        for agent in &forgetting {
+            hashes.extend(self.hash_unless_tagged(*agent));
+        }
+        hashes.sort_unstable();
+        let format = if forgetting.is_empty() { WITHOUT_HASHES } else { WITH_HASHES };
 
         let mut writer = HistoryWriter::default();
         for entry in &self.history.entries {
@@ -57,7 +66,7 @@ impl Text {
         }
         let mut out = Vec::new();
         if format == WITH_HASHES {
-            write_hashes(&mut out, &[]);
+            write_hashes(&mut out, &hashes);
         }
         write_number(&mut out, writer.agents.len() as u64);
         for agent in &writer.agents {

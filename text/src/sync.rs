@@ -12,11 +12,13 @@ use synod_vector_clock::ProcessId;
 use crate::{
     DecodeError, Edit, Operation, Text, TextError,
     encoding::{Input, open, seal, write_number, write_operations},
-    sessions::{Session, read_sessions, write_sessions},
+    sessions::{Agreement, Session, read_sessions, write_sessions},
 };
 
 const SUMMARY: u8 = b'S';
 const NEWS: u8 = b'N';
+
+const UNGUESSABLE_LETTERS: usize = 100;
 
 /// Says which changes a copy has, so that another can answer with [`Text::news_for`].
 ///
@@ -97,8 +99,12 @@ impl Text {
 
             let they_can_check = held.hashed_from.is_some_and(|from| from <= shared);
             let shared_hash = if they_can_check { self.prefix_hash(agent, shared) } else { None };
-            let skipped = if shared_hash.is_some() { shared } else { vouched_for };
-            hashes.extend(shared_hash.filter(|hash| hash.count > 0));
+            let (skipped, hash) = match shared_hash {
+                Some(hash) => (shared, Some(hash)),
+                // The receiver cannot compute the hash of all changes, and needs it for later comparisons.
+                None => (vouched_for, self.hash_unless_tagged(agent)),
+            };
+            hashes.extend(hash.filter(|hash| hash.count > 0));
             entries.extend(self.history.entries_beyond(agent, skipped).iter().map(|entry| (*entry, skipped)));
         }
         entries.sort_unstable();
@@ -140,11 +146,14 @@ impl Text {
     }
 
     fn merge_and_note(&mut self, news: &News, mut edits: Option<&mut Vec<Edit>>) -> Result<(), TextError> {
+        let mut vouched_for = BTreeMap::new();
         for (author, theirs) in &news.sessions {
             let Some(agent) = self.order.agents.find(*author) else { continue };
-            if self.sessions.compare(agent, theirs).differs_at.is_some() {
+            let Agreement { equal_until, differs_at } = self.sessions.compare(agent, theirs);
+            if differs_at.is_some() {
                 return Err(TextError::ReplicaUsedTwice(*author));
             }
+            vouched_for.insert(*author, u64::from(equal_until));
         }
         for theirs in &news.hashes {
             let agent = self.order.agents.find(theirs.author);
@@ -164,6 +173,18 @@ impl Text {
         for (author, theirs) in &news.sessions {
             self.adopt_sessions(*author, theirs);
         }
+
+        // A hash is adopted only if each change behind it was just compared, or a session vouches for it.
+        let mut first_sent = BTreeMap::new();
+        for operation in &news.operations {
+            first_sent.entry(operation.replica).or_insert(operation.after);
+        }
+        for hash in &news.hashes {
+            let skipped = first_sent.get(&hash.author).copied().unwrap_or(hash.count.into());
+            if skipped <= vouched_for.get(&hash.author).copied().unwrap_or(0) {
+                self.learn(*hash);
+            }
+        }
         Ok(())
     }
 
@@ -172,6 +193,16 @@ impl Text {
         if let Some(agent) = self.order.agents.find(author) {
             self.sessions.adopt(agent, theirs, self.history.known(agent));
         }
+    }
+
+    /// Returns the hash of all of an author's changes, for a copy that cannot compute it. A hash lets its
+    /// reader test a guess of all the author's deleted text. So there is one only if that text is long, and if no
+    /// session could spare the copies from comparing all changes at each synchronisation.
+    pub(crate) fn hash_unless_tagged(&self, agent: u32) -> Option<PrefixHash> {
+        if !self.sessions.tagged(agent).is_empty() || self.deleted_letters_of(agent) < UNGUESSABLE_LETTERS {
+            return None;
+        }
+        self.prefix_hash(agent, self.history.known(agent))
     }
 
     fn prefix_hash(&self, agent: u32, count: u32) -> Option<PrefixHash> {

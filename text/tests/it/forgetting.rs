@@ -54,6 +54,20 @@ fn neither_a_file_nor_a_message_has_the_deleted_text_or_its_hash() {
 }
 
 #[test]
+fn a_long_history_without_sessions_is_not_repeated() {
+    let mut text = Text::new(ProcessId(1));
+    text.insert(0, &"a".repeat(200)).unwrap();
+    text.delete(0..100).unwrap();
+    let mut listener = Text::new(ProcessId(2));
+    for operation in text.made_since(0) {
+        listener.apply(&operation).unwrap();
+    }
+
+    let loaded = copy_of(&listener, 3);
+    assert_eq!(loaded.news_for(&copy_of(&listener, 4).summary()).operations(), []);
+}
+
+#[test]
 fn only_a_file_with_forgotten_text_has_the_new_format() {
     let (text, behind) = with_deleted_secret();
     assert_eq!((behind.save()[1], text.save()[1]), (1, 2));
