@@ -32,6 +32,6 @@ fn some_seeds_of_a_default_sweep_have_large_values() {
 #[test]
 fn an_algorithm_that_has_not_opted_in_gets_no_such_run() {
     let dir = folder("large-values-not-promised");
-    let output = output_of(&dir, "sweep basic-raft --seeds 1 --set large_values.share=100%", 0);
+    let output = output_of(&dir, "sweep basic-raft --seeds 1 --set large_values.share=100%", 3);
     has(&output, "no run has large values, because the algorithm has no");
 }

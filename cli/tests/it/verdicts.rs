@@ -27,6 +27,7 @@ fn what_was_asked_for_and_not_checked_is_inconclusive() {
     let mut reasons = Vec::new();
     for line in [
         "run raft --seed 1 --files none --nodes 5 --faults wipe --ops 10 --sim-time 200ms",
+        "run raft --seed 1 --files none --faults torn --ops 10 --sim-time 200ms",
         "run raft --seed 1 --files none --sim-time 10ms --set liveness.operations=0",
         "run 2pc --seed 1 --files none --ops 10 --sim-time 2s --scenario idle.toml",
         "sweep raft --seeds 0..2 --set max_steps=100",
@@ -45,6 +46,7 @@ fn what_was_asked_for_and_not_checked_is_inconclusive() {
     }
     assert_snapshot!(reasons.join("\n"), @"
     the fault wipe was never injected; make the run longer, or try another seed
+    the fault torn was never injected; make the run longer, or try another seed
     Linearizability was not checked, because no call was answered; make the run longer
     rule 1 of the scenario injected no fault: its trigger never occurred, or no node matched it
     none of the 2 seeds could be checked: in seed 0, the run reached its limit of steps at 0.170s; look for retries or timers that multiply, or raise the setting max_steps

@@ -34,6 +34,8 @@ pub enum Required {
     Fault(Fault),
     /// This rule of the scenario, counted from 1, fires in some seed.
     Rule(usize),
+    /// The user has asked for runs with large values, and the algorithm has none.
+    LargeValues,
 }
 
 impl Options {
@@ -60,6 +62,9 @@ impl Options {
         }
         if self.asks_for_old_disks() && why_no_old_disk_boots(subject).is_some() {
             required.insert(Required::Fault(Fault::OldDisk));
+        }
+        if self.large_values_note(subject).is_some() {
+            required.insert(Required::LargeValues);
         }
         if let Some((_, scenario)) = &self.overrides.scenario {
             required.extend((1..=scenario.rules.len()).map(Required::Rule));
@@ -138,6 +143,7 @@ impl Tally {
                     "rule {rule} of the scenario injected a fault in no seed; check its trigger and its nodes"
                 ))
             }
+            Required::LargeValues => Some("no run had large values; leave their settings out".to_owned()),
             _ => None,
         }
     }

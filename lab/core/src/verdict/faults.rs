@@ -1,14 +1,13 @@
 //! A fault that the user asks for is a part of the question, so a test in which it never occurs is
 //! inconclusive.
-use synod_protocol::fault::Timing;
 use synod_simulator::{Counts, Fault};
 
 /// Returns the faults of a user's list that must occur. `all` asks for a mix, and not for each class.
 pub fn required(listed: &[Fault]) -> Vec<Fault> {
     let is_mix = Fault::DEFAULT.iter().all(|fault| listed.contains(fault));
     let is_named = |fault: &Fault| !is_mix || !Fault::DEFAULT.contains(fault);
-    // A continuous fault is active throughout, and nothing counts the connections that break.
-    let is_counted = |fault: &Fault| fault.timing() != Timing::Continuous && *fault != Fault::Disconnect;
+    // Nothing counts the connections that break.
+    let is_counted = |fault: &Fault| *fault != Fault::Disconnect;
     listed.iter().copied().filter(is_named).filter(is_counted).collect()
 }
 
