@@ -4,8 +4,10 @@ use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
 use crate::{error::Error, formats::HEAD, plan::InputFile};
 
-/// Returns whether carriage returns separate the file's last lines, or most of its lines. A file that begins
-/// and ends like ordinary text is not read further.
+const SAMPLES: u64 = 16;
+
+/// Returns whether carriage returns separate the file's last lines, or most of its lines. A file whose samples
+/// are ordinary text is not read further.
 pub(crate) fn has_cr_endings(file: &InputFile, head: &[u8]) -> Result<bool, Error> {
     let failed = Error::file(&file.path);
     if file.length <= HEAD as u64 {
@@ -14,12 +16,18 @@ pub(crate) fn has_cr_endings(file: &InputFile, head: &[u8]) -> Result<bool, Erro
 
     let mut text = file.open()?;
     let mut inspect = || {
-        text.seek(SeekFrom::Start(file.length - HEAD as u64))?;
-        let tail = Counts::of(&text)?;
-        if !tail.ends_in_cr && tail.most_breaks_in_a_line == 0 && Counts::of(head)?.most_breaks_in_a_line == 0
-        {
+        let last = file.length - HEAD as u64;
+        let step = (last / SAMPLES).max(HEAD as u64);
+        let mut is_suspect = false;
+        for start in (0..last).step_by(step as usize).chain([last]) {
+            text.seek(SeekFrom::Start(start))?;
+            let sample = Counts::of((&text).take(HEAD as u64))?;
+            is_suspect |= sample.most_breaks_in_a_line > 0 || start == last && sample.ends_in_cr;
+        }
+        if !is_suspect {
             return Ok(false);
         }
+
         text.rewind()?;
         Ok(Counts::of(&text)?.show_cr_endings())
     };

@@ -247,6 +247,7 @@ fn carriage_returns_are_refused_only_as_line_ends() {
         (format!("header\n{mac}\n"), true),
         (format!("{unix}a\rb\r"), true),
         (format!("{mac}{unix}"), true),
+        (format!("{unix}{mac}{mac}{unix}"), true),
         ("a\rb\n".to_owned(), false),
         ("a\nb\rc".to_owned(), false),
         (format!("a\r{long}\nb\n"), false),
