@@ -442,7 +442,8 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn decode_request(&self, json: &str) -> Result<AnyRequest, String> {
-        let request: N::Request = E::from_text(json)?;
+        // A misspelt field could turn a conditional write into a plain one.
+        let request: N::Request = codec::from_text_strictly(json)?;
         // A user's algorithm is encoded with field names. The built-in ones use a compact encoding, and skip
         // this check.
         if E::HAS_NAMES {

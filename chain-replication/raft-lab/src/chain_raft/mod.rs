@@ -260,7 +260,8 @@ fn report(node: &ChainRaftNode, config: &Config) -> Report {
     match (node.master(), node.chain()) {
         (Some(master), _) => {
             let role = if master.is_leader() { "leading master" } else { "master" };
-            let mut report = synod_raft_lab::raft::report(master).role(role);
+            // A master shares the config of the servers, and so their `store_limit`.
+            let mut report = synod_raft_lab::raft::report(master).role(role).store_bytes(0);
             let decided = master.state_machine();
             report.needs.push(decided.current.ends_needed());
             decided.note_other_least(&config.chain, report).list("chain", &decided.current.chain)

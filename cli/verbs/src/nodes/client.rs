@@ -20,6 +20,9 @@ use crate::{algorithms, exit::Exit, failure::Failure};
 pub(super) const EXITS: &str = "Exit codes: 0 done, 1 the key is absent or was not set, a member is down, or there is no leader, 2 usage \
                      error or refused, 3 the call may or may not take effect, 10 no node is reachable.";
 
+const CALL_EXITS: &str = "Exit codes: 0 answered, 1 no member has answered, 2 usage error or refused, as is a failed cas, \
+                     3 the call may or may not take effect, 10 no node is reachable.";
+
 #[derive(Debug, Args)]
 pub(super) struct ConnectionArgs {
     #[command(flatten)]
@@ -232,7 +235,7 @@ Examples:
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = format!("{}\n\n{EXITS}", call_examples()))]
+#[command(after_help = format!("{}\n\n{CALL_EXITS}", call_examples()))]
 pub(crate) struct CallArgs {
     /// The request, in JSON or in the short form of `synod play`, such as x=1
     request: String,
@@ -262,7 +265,10 @@ pub(super) fn call(CallArgs { request, at, trace, config, timeout }: &CallArgs) 
     let has_own_machine = algorithms::all().iter().any(|entry| entry.has_own_machine);
     let algorithm = config.algorithm.clone().or_else(|| has_own_machine.then(asked).flatten());
     let entry = algorithm.as_deref().and_then(algorithms::find);
-    let json = match entry.map(|entry| (entry.real.typed)(request)) {
+    // Any other object goes to the node as it is, which refuses a misspelt field that a conversion would drop.
+    let is_object = serde_json::from_str::<Json>(request).is_ok_and(|json| json.is_object());
+    let converter = entry.filter(|entry| entry.has_own_machine || !is_object);
+    let json = match converter.map(|entry| (entry.real.typed)(request)) {
         Some(Ok(json)) => json,
         Some(Err(examples)) if serde_json::from_str::<Json>(request).is_err() => {
             return Err(Failure::usage(anyhow!(

@@ -67,6 +67,7 @@ fn the_node_tells_a_refusal_from_a_failure_that_may_have_taken_effect() {
     raft.write_edited_config("cluster.toml", "name =", "algorithm = \"theirs\"\nname =");
     raft.prints(r#"call {"put":{"key":1,"value":1}} --timeout 60s"#);
     has(&raft.fails(r#"call {"transfer_leadership":9} --timeout 60s"#, 2), "the call was refused");
+    has(&raft.fails(r#"call {"put":{"key":1,"value":2,"if":0}} --timeout 60s"#, 2), "unknown field `if`");
 
     // The layers below the first are down.
     let mut rpc = Nodes::hasty("effect-rpc", "rpc", 3, "");
@@ -150,6 +151,15 @@ fn the_master_of_a_chain_keeps_to_the_store_limit() {
     nodes.put("a", &"v".repeat(1_500));
     let put = || crate::stderr(&synod(&nodes.folder, &format!("kv put a {} --node 3", "w".repeat(1_500))));
     until(put, || put().contains("could take it past 2048"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replicated_master_starts_with_a_store_limit() {
+    let mut nodes = Nodes::new("master-limit", "chain-raft", 5, "");
+    nodes.write_edited_config("cluster.toml", "name =", "store_limit = \"2KiB\"\nname =");
+    nodes.start(&[1, 2, 3, 4, 5], "");
+    nodes.put("a", "b");
 }
 
 /// The tail n3 does not reach the head n1, so neither can answer the calls that it has to pass on.
