@@ -199,10 +199,10 @@ fn a_counterexample_that_was_harmed_is_refused() {
     error: fewer: the lines do not match their checksum (10 found, 11 written), so the file was edited. To replay it anyway, pass --edited
     error: after: line 14 follows the end marker; remove it
     ");
-    // An edited file is replayed with --edited.
-    let (text, _) = synod(&dir, "replay edited --edited", 0);
+    // An edited file is replayed with --edited, and is no pass if an action cannot happen.
+    let (text, _) = synod(&dir, "replay edited --edited", 3);
     assert_snapshot!(text.lines().next().expect("it has the recorded verdict"), @"  when this was written: Two terms violated: n1 leads a third one");
-    assert_snapshot!(lines_labelled(&text, "nothing"), @"nothing is violated any more");
+    assert!(text.contains("? not reproduced: action "), "{text}");
     // A size that no cluster has is refused.
     let nodes =
         replay_text.split_once("\"nodes\":").and_then(|(_, rest)| rest.split_once(',')).expect("a header").0;

@@ -26,6 +26,7 @@ use crate::{
 };
 
 mod input;
+mod unambiguous;
 mod line;
 mod legend;
 mod time;

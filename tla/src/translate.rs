@@ -53,7 +53,7 @@ mod operators;
 mod primitives;
 mod enabled;
 mod temporal;
-pub(crate) use temporal::{is_temporal, parts as temporal_parts};
+pub(crate) use temporal::{excludes_no_prefix, is_temporal, parts as temporal_parts};
 mod model;
 mod mutants;
 pub use mutants::Mutant;

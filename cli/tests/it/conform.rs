@@ -78,11 +78,13 @@ fn a_log_of_any_program_has_the_exit_code_of_its_verdict() {
     assert_snapshot!(prints(&dir, "conform --spec M.tla 1.jsonl", 0), @"
     accepted: the log is a behaviour of M.tla with 1 step
       never taken  Off
+    verdict: holds
     ");
     assert_snapshot!(prints(&dir, "conform --spec M.tla 2.jsonl", 1), @"
     REJECTED at line 2, after 1 step: On is not enabled
       false in On: x = 0, which is 1 = 0 (M.tla:4)
       in state     x = 1
+    verdict: violated
     ");
     assert_eq!(report(&dir, "conform --spec M.tla 2.jsonl")["misfit"]["line"], 2);
     assert_snapshot!(prints(&dir, "conform --spec M.tla 1.jsonl 2.jsonl", 1), @"
@@ -91,6 +93,7 @@ fn a_log_of_any_program_has_the_exit_code_of_its_verdict() {
       in state     x = 1
       1.jsonl      1 of 1 steps fit
       2.jsonl      0 of 2 steps fit; line 1: see above
+    verdict: violated
     ");
     for (rest, code) in [
         ("2.jsonl --unlogged Off", 0),

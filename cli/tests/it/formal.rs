@@ -57,6 +57,7 @@ fn exit_codes_and_json_have_the_verdict() {
         ("net producer.pnml --max-states 99", 1, "/bounds/queue", json!("unbounded")),
         ("net producer.pnml --max-states 99 --check live", 3, "/properties/live", Value::Null),
         ("net producer.pnml --max-states 99 --never ready,made", 0, "/stopped", Value::Null),
+        ("net producer.pnml --max-states 99 --reach queue>5000000000", 0, "/not_checked", Value::Null),
         ("net producer.pnml --invariants", 0, "/transition_invariants/0/factors/make", json!(2)),
         ("pi handover.pi Broken", 1, "/deadlock/moves/1/message", json!("'l1<switch,r2>")),
         ("pi buffer.pi --weak Queue", 0, "/bisimilar", json!(true)),
@@ -67,6 +68,13 @@ fn exit_codes_and_json_have_the_verdict() {
         let (exit, json) = report(&dir, line);
         assert_eq!((exit, json.pointer(pointer)), (code, Some(&expected)), "{line}: {json:#}");
     }
+}
+
+#[test]
+fn an_undecided_condition_has_a_reason() {
+    let dir = with_models("formal-undecided");
+    let (exit, json) = report(&dir, "net producer.pnml --max-states 99 --never queue=70000");
+    assert!(exit == 3 && json["not_checked"].as_str().unwrap().contains("unbounded"), "{json:#}");
 }
 
 #[test]

@@ -48,13 +48,27 @@ fn a_replay_that_does_not_reproduce_its_file_is_no_pass() {
     let dir = files("stored-not-reproduced");
     let text = read_file(&dir, "3pc-seed-2.replay.jsonl");
     let lines = Vec::from_iter(text.split_inclusive('\n'));
-    for (removed, why) in [(6, "the recorded run violated AC1 Agreement"), (1, "action 1 cannot happen")] {
-        write_file(&dir, "edited", [&lines[..removed], &lines[removed + 1..]].concat().concat());
+    for (edited, why) in [
+        (text.replace("Prepare", "Prepar"), "action 2 cannot happen"),
+        ([lines[0], lines[7]].concat(), "the file has no action"),
+    ] {
+        write_file(&dir, "edited", edited);
         has(&prints(&dir, "replay edited --edited", 3), &format!("? not reproduced: {why}"));
         assert_eq!(json_of(&exits(&dir, "replay edited --edited --json", 3))["verdict"], "inconclusive");
         exits(&dir, "shrink edited --edited", 3);
     }
-    exits(&dir, "replay 3pc-seed-2.replay.jsonl --until 1", 0);
+
+    // Each action of this edit happens.
+    write_file(&dir, "edited", [&lines[..6], &lines[7..]].concat().concat());
+    exits(&dir, "replay edited --edited", 0);
+    let stopped = exits(&dir, "replay 3pc-seed-2.replay.jsonl --until 1 --json", 0);
+    assert_eq!(json_of(&stopped)["verdict"], "stopped");
+
+    // A timed run without its deviations is another run.
+    let timed = read_file(&own("tests/stored/0.1.3"), "timed.replay.jsonl");
+    let lines = Vec::from_iter(timed.split_inclusive('\n'));
+    write_file(&dir, "timed", [lines[0], lines[lines.len() - 1]].concat());
+    has(&prints(&dir, "replay timed --edited", 3), "? not reproduced: the recorded run violated");
 }
 
 #[test]

@@ -270,6 +270,18 @@ fn the_name_and_the_clock_of_a_peer_are_not_taken_for_the_records_own() {
 }
 
 #[test]
+fn a_skipped_object_that_may_be_an_event_prevents_a_verdict() {
+    let [b, a] = [r#"{"process":"b","clock":{"b":1},"msg":"x"}"#, r#"{"process":"a","clock":{"a":1}}"#];
+    for line in [
+        r#"{"process":"b","clok":{"b":1}}"#,
+        r#"{"process":"c","msg":"x"}"#,
+        r#"{"log":"{\"process\":\"c\",\"vc\":{\"c\":0}}"}"#,
+    ] {
+        has(&report_on("skipped", &[b, a, line], "", 3), "it has no clock");
+    }
+}
+
+#[test]
 fn fields_that_leave_a_doubt_prevent_a_verdict_until_one_is_chosen() {
     for (record, doubt, choice, code) in [
         (r#"{"process":"b","name":"a","clock":{"a":2}}"#, "`name` or `process`", "process=process", 2),

@@ -1,7 +1,10 @@
 //! Conditions on a marking, such as `critical_1 + critical_2 >= 2, lock = 0`.
-use std::ops::RangeInclusive;
+use std::{num::IntErrorKind, ops::RangeInclusive};
 
 use crate::Net;
+
+/// A sum of `u64::MAX` stands for any number of tokens, so the numbers of a condition stay well below it.
+const TOO_LARGE: u64 = 1 << 63;
 
 /// Comparisons that must all hold. Each compares the tokens in a sum of places with a number.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,26 +54,28 @@ impl Names {
     }
 
     fn comparisons(&self, net: &Net, text: &str) -> Result<Condition, String> {
+        let too_large = || "a number must be below 2^63".to_owned();
         let mut comparisons = Vec::new();
         for part in text.split(',') {
             let (sum, rest) = part.split_at(part.find(['<', '=', '>', '!']).unwrap_or(part.len()));
             let number = rest.trim_start_matches(['<', '=', '>', '!']);
-            let tokens =
-                match (&rest[..rest.len() - number.len()], number.trim().parse::<u32>().map(u64::from)) {
-                    ("", _) => 1..=u64::MAX,
-                    (">=", Ok(number)) => number..=u64::MAX,
-                    (">", Ok(number)) => number + 1..=u64::MAX,
-                    ("=" | "==", Ok(number)) => number..=number,
-                    ("<=", Ok(number)) => 0..=number,
-                    ("<", Ok(number @ 1..)) => 0..=number - 1,
-                    ("<", Ok(0)) => return Err("no place has fewer than 0 tokens".into()),
-                    _ => {
-                        return Err(format!(
-                            "`{}` is not a comparison; write, for example, `a + b >= 2`",
-                            part.trim()
-                        ));
-                    }
-                };
+            let tokens = match (&rest[..rest.len() - number.len()], number.trim().parse::<u64>()) {
+                ("", _) => 1..=u64::MAX,
+                (_, Ok(TOO_LARGE..)) => return Err(too_large()),
+                (_, Err(error)) if *error.kind() == IntErrorKind::PosOverflow => return Err(too_large()),
+                (">=", Ok(number)) => number..=u64::MAX,
+                (">", Ok(number)) => number + 1..=u64::MAX,
+                ("=" | "==", Ok(number)) => number..=number,
+                ("<=", Ok(number)) => 0..=number,
+                ("<", Ok(number @ 1..)) => 0..=number - 1,
+                ("<", Ok(0)) => return Err("no place has fewer than 0 tokens".into()),
+                _ => {
+                    return Err(format!(
+                        "`{}` is not a comparison; write, for example, `a + b >= 2`",
+                        part.trim()
+                    ));
+                }
+            };
 
             let terms =
                 || sum.split('+').map(|word| self.place(net, word.trim())).collect::<Result<Vec<_>, _>>();

@@ -51,7 +51,8 @@ pub struct Misfit {
 /// Replays a `trace.jsonl` of `synod run 2pc` on [`two_phase_commit`].
 ///
 /// # Errors
-/// The trace cannot be read, is of another algorithm, has an unknown event, or has no transaction.
+/// The trace cannot be read, is of another algorithm, lacks lines, has an unknown event, or has no
+/// transaction.
 pub fn replay(trace: &mut dyn BufRead, should_continue: GoesOn<'_>) -> Result<Replay, ReadError> {
     let mut replay = Replay::default();
     let events = read(trace, &mut replay, should_continue)?;
@@ -164,6 +165,7 @@ fn read(
     let mut events: Vec<Event> = Vec::new();
     // An entry is (node, records written, index of the first event of the node's current incarnation).
     let mut nodes: Vec<(u64, u64, usize)> = Vec::new();
+    let mut expected = 0;
     for (line, text) in (1..).zip(trace.lines()) {
         let error = |message: String| ReadError { line, message };
         let text = text.map_err(|why| error(format!("it cannot be read: {why}")))?;
@@ -184,6 +186,14 @@ fn read(
         }
 
         let no_step = || error("this is not a step of a trace; record the run again".into());
+        let number = step["number"].as_u64().ok_or_else(no_step)?;
+        if number != expected {
+            return Err(error(format!(
+                "step {number} stands where step {expected} was expected: lines are missing or were moved"
+            )));
+        }
+        expected += 1;
+
         let (kind, what) = variant(&step["what"]).ok_or_else(no_step)?;
         if !["booted", "handled", "crashed"].contains(&kind) {
             continue;

@@ -8,11 +8,11 @@ use std::{
     iter::Peekable,
 };
 
-use serde::Deserialize;
+use serde::de::DeserializeSeed;
 use serde_json::{Deserializer, Map, Value as Json};
 use synod_cli_encoding::Reader;
 
-use super::{LogError, legend::Legend};
+use super::{LogError, legend::Legend, unambiguous::Unambiguous};
 
 pub(super) const EXAMPLE: &str = r#"{"action": "Acquire", "args": ["ann"], "state": {"token": 4}}"#;
 
@@ -48,7 +48,7 @@ pub(super) struct Objects<'a> {
     pub(super) text_lines: Occurrences,
     /// The last line, if it was skipped because it is cut off.
     pub(super) cut_line: Option<u64>,
-    /// The first line of text that ends within an object, or has an invalid one that names an action.
+    /// The first line of text that ends within an object, or names an action outside a valid one.
     pub(super) broken_line: Option<u64>,
 }
 
@@ -90,6 +90,7 @@ impl<'a> Objects<'a> {
     fn next_object(&mut self) -> Result<Option<(u64, Object)>, LogError> {
         loop {
             let byte = self.next_byte()?;
+            let is_word = matches!(self.bytes.peek(), Some(Ok(b' ')));
             // Plain text may begin with a bracket too, as `[INFO]` and Node's `{ a: 1 }` do.
             while self.allows_text && matches!(self.bytes.peek(), Some(Ok(b' '))) {
                 self.next_byte()?;
@@ -108,8 +109,9 @@ impl<'a> Objects<'a> {
                 Some(0xef) if [self.next_byte()?, self.next_byte()?] == [Some(0xbb), Some(0xbf)] => {}
                 Some(b'[') if is_json && !self.is_in_array => self.is_in_array = true,
                 Some(b']') if self.is_in_array => self.is_in_array = false,
-                Some(_) if self.allows_text => {
-                    if let Some(object) = self.object_after_text()? {
+                Some(first) if self.allows_text => {
+                    let text = if is_word { vec![first, b' '] } else { vec![first] };
+                    if let Some(object) = self.object_after_text(text)? {
                         return Ok(Some(object));
                     }
                 }
@@ -127,27 +129,31 @@ impl<'a> Objects<'a> {
 
     /// Reads the rest of a line of text, and returns the object at its end, as in
     /// `INFO:root:{"action": "Send"}`.
-    fn object_after_text(&mut self) -> Result<Option<(u64, Object)>, LogError> {
+    fn object_after_text(&mut self, mut text: Vec<u8>) -> Result<Option<(u64, Object)>, LogError> {
         let line = self.line;
-        let mut text = Vec::new();
         while let Some(byte) = self.next_byte()?
             && self.line == line
         {
             text.push(byte);
         }
 
-        let start = text.windows(2).position(|pair| pair == b"{\"");
-        let is_cut = match start.map(|start| serde_json::from_slice(&text[start..])) {
-            Some(Ok(object)) => return Ok(Some((line, object))),
-            Some(Err(error)) => error.is_eof(),
-            None => false,
-        };
+        let names_action = |text: &[u8]| self.legend.names_action(&String::from_utf8_lossy(text));
+        let mut is_cut = false;
+        if let Some(start) = text.windows(2).position(|pair| pair == b"{\"") {
+            let (prefix, json) = text.split_at(start);
+            let mut parser = Deserializer::from_slice(json);
+            match read_object(&mut parser).and_then(|object| parser.end().map(|()| object)) {
+                Ok(_) if names_action(prefix) && !names_action(json) => {}
+                Ok(object) => return Ok(Some((line, object))),
+                Err(error) => is_cut = error.is_eof(),
+            }
+        }
         if is_cut && self.line == line {
             self.cut_line = Some(line);
             return Ok(None);
         }
 
-        if is_cut || self.legend.has_quoted_action(&String::from_utf8_lossy(&text)) {
+        if is_cut || names_action(&text) {
             self.broken_line.get_or_insert(line);
         }
         self.text_lines.add(line);
@@ -157,7 +163,7 @@ impl<'a> Objects<'a> {
     /// Reads the rest of an object after its `{`.
     fn object(&mut self) -> Result<Option<(u64, Object)>, LogError> {
         let line = self.line;
-        let object = Object::deserialize(&mut Deserializer::from_reader(b"{".chain(&mut *self)));
+        let object = read_object(&mut Deserializer::from_reader(b"{".chain(&mut *self)));
         match object {
             Ok(object) => Ok(Some((line, object))),
             Err(error) if error.is_io() => Err(io::Error::from(error).into()),
@@ -204,6 +210,14 @@ impl Read for Objects<'_> {
         let Some(byte) = self.next_byte()? else { return Ok(0) };
         *first = byte;
         Ok(1)
+    }
+}
+
+/// Reads a value that begins with `{`.
+fn read_object<'de>(parser: &mut Deserializer<impl serde_json::de::Read<'de>>) -> serde_json::Result<Object> {
+    match Unambiguous.deserialize(parser)? {
+        Json::Object(object) => Ok(object),
+        _ => unreachable!("only an object begins with a brace"),
     }
 }
 

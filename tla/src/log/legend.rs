@@ -109,17 +109,32 @@ impl<'a> Legend<'a> {
         })
     }
 
-    /// Returns whether a text has the member of the action with the name of one, as in `'action': 'Send'`.
-    pub(super) fn has_quoted_action(&self, text: &str) -> bool {
-        let is_member = |name: &str| {
-            self.paths(Role::Action, None).chain(["action"]).any(|path| path.rsplit('.').next() == Some(name))
-        };
+    /// Returns whether a text has the member of the action and then the name of one, as in `'action': 'Send'`
+    /// or `action=Send`.
+    pub(super) fn names_action(&self, text: &str) -> bool {
+        let is_in_word = |letter: char| letter.is_alphanumeric() || "_-!".contains(letter);
         let is_action = |text: &str| match self.declared_action(text) {
             Some(declared) => declared.is_some(),
             None => self.vocabulary.action_like(text).is_some(),
         };
-        let parts = Vec::from_iter(text.split(['"', '\'']));
-        parts.windows(3).any(|it| is_member(it[0]) && it[1].trim() == ":" && is_action(it[2]))
+
+        let lower_case = text.to_ascii_lowercase();
+        for path in self.paths(Role::Action, None).chain(["action"]) {
+            let member = path.rsplit('.').next().unwrap_or(path).to_ascii_lowercase();
+            for (start, _) in lower_case.match_indices(&member) {
+                let rest = &text[start + member.len()..];
+                if text[..start].ends_with(is_in_word) || rest.starts_with(is_in_word) {
+                    continue;
+                }
+                let value = rest.trim_start_matches(['"', '\'', '\\', ':', '=', '>', ' ', '\t']);
+                let word = value.split(|letter| !is_in_word(letter)).next();
+                let phrase = value.split(['"', '\'', '\\']).next();
+                if word.is_some_and(is_action) || phrase.is_some_and(is_action) {
+                    return true;
+                }
+            }
+        }
+        false
     }
 
     /// Returns the paths that were declared with a role, for the lines of an action.

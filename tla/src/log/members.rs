@@ -3,7 +3,8 @@
 //! Each member that is used leaves the object, so those that remain were not compared.
 use std::{collections::BTreeMap, mem};
 
-use serde_json::Value as Json;
+use serde::de::DeserializeSeed;
+use serde_json::{Deserializer, Value as Json};
 
 use super::{
     abbreviated,
@@ -11,6 +12,7 @@ use super::{
     legend::{Legend, Role, as_key, find, take},
     line::{Comparison, INIT, LogLine, is_alike, unknown_name_error},
     time::nanoseconds,
+    unambiguous::Unambiguous,
 };
 use crate::json::read::invalid_part;
 
@@ -35,8 +37,9 @@ pub(super) fn read_step(
         if let Some(member) = find(object, path)
             && let Some(text) = member.as_str()
         {
-            *member = serde_json::from_str(text)
-                .map_err(|error| format!("`{path}` does not contain JSON: {error}"))?;
+            let mut parser = Deserializer::from_str(text);
+            let json = Unambiguous.deserialize(&mut parser).and_then(|json| parser.end().map(|()| json));
+            *member = json.map_err(|error| format!("`{path}` does not contain JSON: {error}"))?;
         }
     }
     for path in legend.paths(Role::Ignored, action) {

@@ -12,7 +12,7 @@ use super::{
     LogError, abbreviated,
     input::{EXAMPLE, Object, Objects, Occurrences},
     legend::{Legend, Role, as_key, find, json_or_text, take},
-    line::{INIT, LogLine},
+    line::{INIT, LogLine, is_alike},
     members::{is_of_logger, position, read_step},
 };
 use crate::{explain::shortened, expr::Expr};
@@ -20,6 +20,8 @@ use crate::{explain::shortened, expr::Expr};
 /// A log may have a new message or member in each line, so only this many are listed.
 const MAX_MESSAGES: usize = 8;
 const MAX_MEMBERS: usize = 200;
+
+const NAMES_OF_ARGUMENTS: [&str; 4] = ["args", "arguments", "params", "parameters"];
 
 pub(super) struct Source<'a> {
     /// The name for messages, if there are several logs.
@@ -48,6 +50,10 @@ pub(super) struct Source<'a> {
     likely_action: Option<(u64, String)>,
     /// The first line without an action that looks like a step, and the path of the member that shows it.
     likely_step: Option<(u64, String)>,
+    /// The first skipped object that has a step within it, as in a string that Docker has wrapped.
+    wrapped_step: Option<u64>,
+    /// The doubt about the first member that may be meant as `args` or `state`.
+    pub(super) misnamed_member: Option<String>,
     /// The indices of the variables that some line has given.
     compared_variables: BTreeSet<usize>,
 }
@@ -76,6 +82,8 @@ impl<'a> Source<'a> {
             mentions: BTreeMap::new(),
             likely_action: None,
             likely_step: None,
+            wrapped_step: None,
+            misnamed_member: None,
             compared_variables: BTreeSet::new(),
         })
     }
@@ -145,6 +153,9 @@ impl<'a> Source<'a> {
             self.has_specific_step = !line.state.is_empty() || line.action != self.name_of_next();
         }
         self.compared_variables.extend(line.state.keys());
+        if self.misnamed_member.is_none() {
+            self.misnamed_member = self.find_misnamed_member(&line, &object);
+        }
         self.note_unused(&line, name, object);
         Ok(Some(line))
     }
@@ -208,7 +219,52 @@ impl<'a> Source<'a> {
                 self.likely_step = self.sign_of_a_step(object.clone()).map(|path| (number, path));
             }
         }
+
+        if self.wrapped_step.is_none() && self.wraps_step(object) {
+            self.wrapped_step = Some(number);
+        }
         Ok(None)
+    }
+
+    /// Returns whether a skipped object has a step within it. Its own message may begin with an action's name.
+    fn wraps_step(&self, object: &mut Object) -> bool {
+        let legend = self.legend;
+        for path in legend.paths(Role::Ignored, None) {
+            take(object, path);
+        }
+        let messages = Vec::from_iter(legend.paths(Role::Action, None).filter_map(|path| take(object, path)));
+        legend.names_action(&serde_json::to_string(&(messages, object)).unwrap_or_default())
+    }
+
+    /// Looks among the unused members of a step for the arguments or variables that the step lacks. A logger's
+    /// lines have many other members, so there the name must fit too.
+    fn find_misnamed_member(&self, line: &LogLine, unused: &Object) -> Option<String> {
+        let Legend { vocabulary, is_partial, .. } = self.legend;
+        let parameters = line.action.as_ref().map_or(0, |action| vocabulary.parameters[action].len());
+        let lacks_arguments = parameters > 0 && line.arguments.as_ref().is_none_or(|all| all.contains(&None));
+        let is_lacking =
+            |name: &String| self.variable_like(name).is_some_and(|it| !line.state.contains_key(&it));
+
+        for (name, member) in unused {
+            let has_their_name = || position(&NAMES_OF_ARGUMENTS, name).is_some();
+            let role = match member {
+                Json::Array(all) if lacks_arguments && all.len() == parameters && !is_partial => "args",
+                Json::Array(_) | Json::Object(_) if lacks_arguments && has_their_name() => "args",
+                Json::Object(inner)
+                    if (!is_partial || is_alike(name, "state")) && inner.keys().any(is_lacking) =>
+                {
+                    "state"
+                }
+                _ => continue,
+            };
+            let [compare, ignore] =
+                [role, "ignore"].map(|role| quote(&format!("{name}={role}")).into_owned());
+            return Some(format!(
+                "`{name}` in line {} looks like `{role}`, and was not compared; pass --member {compare} or --member {ignore}",
+                line.number
+            ));
+        }
+        None
     }
 
     /// Returns a member that names an action, or in the plain form one that is named like a variable.
@@ -275,10 +331,12 @@ impl<'a> Source<'a> {
         let is_missing = |action: &String| !self.not_compared.contains_key(action) && !known.contains(action);
 
         let (line, remedy) = if let Some(line) = self.objects.broken_line {
-            (line, "its object is cut off or invalid; repair or remove it".to_owned())
+            (line, "it is plain text, or its object is cut off or invalid; repair or remove it".to_owned())
         } else if let Some((line, path)) = &self.likely_step {
             let ignore = quote(&format!("{path}=ignore")).into_owned();
             (*line, format!("it has `{path}`, but no `action`; add that, or pass --member {ignore}"))
+        } else if let Some(line) = self.wrapped_step {
+            (line, "a member has an action within it; unwrap that, or pass --member PATH=ignore".to_owned())
         } else {
             let (action, (line, text)) = self.mentions.iter().find(|(action, _)| is_missing(action))?;
             let [step, other] = [action.as_str(), "ignore"]

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     Module, PropertyVerdict, Status, TlaError,
-    translate::{Location, Purpose, TranslatedModel, translate},
+    translate::{Location, Purpose, TranslatedModel, excludes_no_prefix, translate},
 };
 
 pub(super) fn validate_lines(
@@ -163,6 +163,12 @@ impl Outcome {
             let why = self.doubt_about(name)?;
             Some(format!("the steps fit, but {name} is undecided: {why}"))
         });
+        let unsupported = model.spec.liveness.iter().find(|(_, formula)| !excludes_no_prefix(formula));
+        let unsupported = unsupported.map(|(name, _)| {
+            format!(
+                "the steps fit, but a log may violate {name}, which is no invariant or action property; write it as one, or pass a --cfg without it"
+            )
+        });
 
         let mut warnings = [&model.warnings[..], &model.own_warnings].concat();
         warnings.extend(sources.iter().flat_map(Source::warnings));
@@ -177,7 +183,7 @@ impl Outcome {
 
         // The verdicts on the properties are about the steps that were read, so they come before this.
         if self.status == Status::Holds
-            && let Some(why) = unread_part(legend, sources, unlogged).or(undecided)
+            && let Some(why) = unread_part(legend, sources, unlogged).or(undecided).or(unsupported)
         {
             self.status = Status::NotChecked(why);
         }
@@ -235,7 +241,8 @@ fn unread_part(legend: &Legend<'_>, sources: &[Source<'_>], unlogged: &[String])
     known.extend(sources.iter().flat_map(|source| source.not_compared.keys().cloned()));
     for source in sources {
         let skipped = source.skipped_step(&known).map(|error| error.to_string());
-        if let Some(why) = skipped.or_else(|| source.why_unread()).or_else(|| source.uncompared_variable()) {
+        let uncompared = || source.uncompared_variable().or_else(|| source.misnamed_member.clone());
+        if let Some(why) = skipped.or_else(|| source.why_unread()).or_else(uncompared) {
             return Some(why);
         }
     }

@@ -6,7 +6,7 @@ use super::{
     Spec,
     build::{and, binary_op},
 };
-use crate::expr::{Expr, Name};
+use crate::expr::{Expr, Literal, Name};
 
 /// The parts of a SPECIFICATION that the search does not need.
 #[derive(Default)]
@@ -140,11 +140,15 @@ fn is_fairness(formula: &Expr) -> bool {
     }
 }
 
-/// The check of safety ignores a specification's premises, so they must not have a part such as `[]P`, which
-/// a finite path can violate.
-fn excludes_no_prefix(formula: &Expr) -> bool {
+/// Returns whether a formula has no part such as `[]P`, which a finite path can violate. Only then may a check
+/// of safety ignore it, as a premise of the specification or as a property of a log.
+pub(crate) fn excludes_no_prefix(formula: &Expr) -> bool {
     match formula {
-        Expr::Eventually(_) | Expr::LeadsTo(..) | Expr::WeakFairness(..) | Expr::StrongFairness(..) => true,
+        // `P ~> FALSE` means `[]~P`.
+        Expr::Eventually(goal) | Expr::LeadsTo(_, goal) => {
+            !matches!(goal.unshared(), Expr::Lit(Literal::Bool(false)))
+        }
+        Expr::WeakFairness(..) | Expr::StrongFairness(..) => true,
         Expr::Always(inner)
         | Expr::Implies(_, inner)
         | Expr::Forall(_, _, inner)

@@ -111,6 +111,8 @@ fn lock_spec(cfg: &str) -> Spec {
         Small == y < 2
         Still == [][y' = y]_y
         Live == <>(y = 9)
+        Guarded == y = 0 => [](y < 2)
+        Never == y = 2 ~> FALSE
         Alike == Permutations(Clients)";
     spec(definitions, &format!("CONSTANTS Clients = {{a, b}} Nil = Nil {cfg}"))
 }
@@ -178,6 +180,9 @@ fn a_cfg_for_model_checking_gives_the_safety_properties() {
     let log = "Acquire; Expire; Acquire";
     lock_spec("CONSTRAINT Small SYMMETRY Alike PROPERTY Live")
         .assert_log(log, "accepted 3 … Live NotChecked … CONSTRAINT Small is ignored … SYMMETRY Alike");
+    for name in ["Guarded", "Never"] {
+        lock_spec(&format!("PROPERTY {name}")).assert_log(log, &format!("undecided … may violate {name}"));
+    }
     lock_spec("INVARIANT Small").assert_log("Acquire", "accepted 1 | Small Holds");
     lock_spec("INVARIANT Small").assert_log(log, "rejected 3 … which is 2 < 2 … Small Violated");
     lock_spec("PROPERTY Still").assert_log(log, "rejected 1 … y' = y, which is 1 = 0 … Still Violated");
@@ -340,6 +345,27 @@ fn a_choice_that_only_orders_a_fold_leaves_no_doubt() {
     check(function, "Fold(LAMBDA a, b : [b EXCEPT ![a] = @ + a], <<0, 0, 0, 0>>, x)", "rejected");
     check(function, "Fold(LAMBDA a, b : [b EXCEPT ![a] = b[1] + a], <<0, 0, 0, 0>>, x)", "undecided");
     check(function, "Fold(LAMBDA a, b : Append(b, a), <<>>, x)", "undecided");
+}
+
+#[test]
+fn a_step_is_not_passed_over_for_its_form() {
+    let skipped = "undecided line 2 … may be a step";
+    for (is_partial, line, expected) in [
+        (false, r#"{"action":"Acquire","action":"Expire"}"#, "error line 2 … `action` has two values"),
+        (false, r#"{"action":"Expire","state":{"y":9,"y":1}}"#, "error line 2 … `y` has two values"),
+        (false, r#"{"action":"Expire","y":1,"y":1}"#, "accepted 2"),
+        (false, r#"{"action":"Expire","stat":{"y":9}}"#, "undecided … stat=state"),
+        (false, r#"{"action":"Release","agrs":["b"]}"#, "undecided … agrs=args"),
+        (true, r#"{"action":"Expire","State":{"y":9}}"#, "undecided … State=state"),
+        (true, r#"{"action":"Release","arguments":["b"]}"#, "undecided … arguments=args"),
+        (true, "action=Acquire c=b", skipped),
+        (true, r#"I action=Acquire data={"c":"b"}"#, skipped),
+        (true, r#"{"log":"{\"action\": \"Acquire\"}"}"#, skipped),
+        (true, "transaction=Acquire action=none", "accepted 1"),
+    ] {
+        let log = format!("{}\n{line}\n", r#"{"action":"Acquire","args":["a"],"y":1}"#);
+        lock_spec("").with(LogOptions::default().partial(is_partial)).assert_raw_log(log, expected);
+    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! The replay is printed as a diagram with one row for each step. If the file has a `recording` (hashes of
 //! its steps), it shows the first step at which this program's code differs. A replay that violates nothing
 //! passes if it is the run of its file, or if changed code no longer has the violation after the same actions.
+//! An edited file passes only if it has actions, and all of them happen.
 use std::{io::ErrorKind, path::PathBuf};
 
 use clap::Args;
@@ -89,7 +90,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     let differs = recording.as_ref().and_then(|recording| recording.difference(subject, &found));
     let is_same_code = recording.is_some() && differs.is_none();
     let replayed = (subject.replay)(&found, Until { row: until, state }).map_err(Failure::usage)?;
-    let verdict = verdict(&found, &replayed, differs, is_same_code);
+    let verdict = verdict(&found, &replayed, differs, is_same_code, edited);
     let exit = Exit::from(&verdict);
     let reason = if let Verdict::NotChecked(reason) = &verdict { Some(reason) } else { None };
     if let (Some(differs), None) = (&differs, reason) {
@@ -125,7 +126,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
             replayed.violation.as_ref().is_some_and(|violation| violation.is_same(&found.violation));
         let document = json!({
             "schema": "synod.replayed/1",
-            "verdict": verdict::word(exit),
+            "verdict": if replayed.stopped && exit == Exit::Holds { "stopped" } else { verdict::word(exit) },
             "reason": reason,
             "violation": replayed.violation,
             "as_told": is_same,
@@ -185,17 +186,18 @@ fn verdict(
     replayed: &Replayed,
     differs: Option<Difference>,
     is_same_code: bool,
+    is_edited: bool,
 ) -> Verdict {
     if let Some(violation) = &replayed.violation {
         return Verdict::Violated(format!("{BAD}✗ {}{BAD:#}: {}", violation.property, violation.message()));
     }
 
-    // Each action that can still happen was tried. A timed run is simulated again, and may be any other run.
-    if found.is_violated() && !is_same_code && matches!(found.course, Schedule::Actions(_)) {
+    let why = if is_edited && let Some(why) = fault_of_edit(found, replayed) {
+        why
+    } else if found.is_violated() && !is_same_code && matches!(found.course, Schedule::Actions(_)) {
+        // Each action that can still happen was tried. A timed run is simulated again, and may be any other run.
         return Verdict::Holds;
-    }
-
-    let why = if let Some(differs) = differs {
+    } else if let Some(differs) = differs {
         differs.to_string()
     } else if let Some((number, _)) = &replayed.skipped {
         format!("action {number} cannot happen")
@@ -207,4 +209,12 @@ fn verdict(
     Verdict::NotChecked(format!(
         "not reproduced: {why}. This replay violates nothing, but a bug may remain on another path; sweep again"
     ))
+}
+
+/// Returns why an edited file shows nothing about the code, although its replay violates nothing.
+pub(super) fn fault_of_edit(found: &Counterexample, replayed: &Replayed) -> Option<String> {
+    if matches!(&found.course, Schedule::Actions(actions) if actions.is_empty()) {
+        return Some("the file has no action".to_owned());
+    }
+    replayed.skipped.as_ref().map(|(number, _)| format!("action {number} cannot happen"))
 }

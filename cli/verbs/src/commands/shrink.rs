@@ -14,6 +14,7 @@ use synod_lab_core::{
     counterexample::{
         MAX_ROWS, Schedule,
         file::ReplayFileError,
+        replay::Until,
         search::{Found, investigate},
     },
 };
@@ -120,6 +121,12 @@ fn of_counterexample(entry: &Entry, file: &Path, edited: bool) -> Result<Option<
             file.display(),
             found.violation.property
         )));
+    }
+    if shrunk.is_none() && edited {
+        let replayed = (subject.replay)(&found, Until { row: None, state: None }).map_err(Failure::usage)?;
+        if let Some(why) = super::replay::fault_of_edit(&found, &replayed) {
+            return Err(Failure::inconclusive(anyhow::anyhow!("{}: not reproduced: {why}", file.display())));
+        }
     }
     Ok(shrunk)
 }

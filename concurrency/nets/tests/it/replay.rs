@@ -25,7 +25,13 @@ fn up_to_the_commit() -> Vec<Value> {
 }
 
 fn replayed(steps: &[Value]) -> Result<Replay, ReadError> {
-    let text: String = steps.iter().map(|step| format!("{step}\n")).collect();
+    let mut text = String::new();
+    for (index, mut step) in steps.iter().cloned().enumerate() {
+        if step.get("what").is_some() && step.get("number").is_none() {
+            step["number"] = index.saturating_sub(1).into();
+        }
+        text += &format!("{step}\n");
+    }
     replay(&mut text.as_bytes(), &mut |_, _| true)
 }
 
@@ -63,6 +69,10 @@ fn a_trace_that_is_not_understood_does_not_fit() {
     for step in [event_step(2, "PreCommitted", json!({})), event_step(1, "GotAck", json!({})), json!("step")]
     {
         assert_eq!(ended_by(step).unwrap_err().line, 8);
+    }
+    for number in [5, 7] {
+        let step = json!({ "number": number, "what": { "synced": {} } });
+        assert!(ended_by(step).unwrap_err().message.contains("where step 6 was expected"));
     }
     assert!(replayed(&up_to_the_commit()[..1]).is_err() && replayed(&up_to_the_commit()[1..]).is_err());
     assert!(

@@ -1,7 +1,11 @@
 //! Reads a log of JSON objects. They may span lines or stand in an array, as jq writes them.
 //!
 //! A record may also have the name and the clock of a peer. So the fields are chosen once for a whole file.
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::{
+    cell::LazyCell,
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use serde_json::{Deserializer, Value as Json, value::RawValue};
 
@@ -110,6 +114,7 @@ pub(super) fn read(
             }
         })
     };
+    let names = LazyCell::new(|| clock.map(names_in).unwrap_or_default());
     for (index, (number, item)) in items.into_iter().enumerate() {
         let record = match item {
             Item::Record(record) => record,
@@ -119,7 +124,9 @@ pub(super) fn read(
             }
         };
         let Some(value) = clock.and_then(|column| column.get(index)) else {
-            let is_event = clock.is_none_or(|clock| has_other_clock(record, index, clock));
+            let has_process = process.is_some_and(|column| column.name_in(index).is_some());
+            let has_text = texts.iter().any(|column| column.get(index).is_some());
+            let is_event = clock.is_none() || has_process && has_text || has_other_clock(record, &names);
             logs.remark(number, if is_event { lacks("clock", clock, &CLOCK) } else { Remark::NoClock });
             continue;
         };
@@ -237,20 +244,29 @@ fn text_of(record: &str, index: usize, texts: &[&Column<'_>]) -> String {
     Json::Object(others).to_string()
 }
 
-/// Returns whether a record without the field of the clock has a counter for a process of the clocks around
-/// it. Another format may have been wrapped in a string, as Docker does with each line.
-fn has_other_clock(record: &str, index: usize, clocks: &Column<'_>) -> bool {
-    let next = clocks.values.partition_point(|(other, _)| *other < index);
-    let around =
-        clocks.values[next.saturating_sub(1)..].iter().take(2).filter_map(|(_, value)| clock_of(value));
+/// Returns the processes that some clock of a file counts.
+fn names_in(clocks: &Column<'_>) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    for clock in clocks.values.iter().filter_map(|(_, value)| clock_of(value)) {
+        names.extend(clock.names().map(|name| name.replace(char::is_whitespace, "")));
+    }
+    names
+}
+
+/// Returns whether a record without the field of the clock has a counter for one of these processes, or a clock
+/// under another of its names. Another format may have been wrapped in a string, as Docker does with each line.
+fn has_other_clock(record: &str, names: &BTreeSet<String>) -> bool {
     let record = record.replace(|letter: char| letter == '\\' || letter.is_whitespace(), "");
-    around.into_iter().any(|clock| {
-        clock.names().any(|name| {
-            [format!("\"{name}\":"), format!("[\"{name}\","), format!("[[{name},")]
-                .iter()
-                .any(|it| record.contains(it))
-        })
-    })
+    let parts = Vec::from_iter(record.split('"'));
+    for part in parts.windows(3) {
+        let [before, name, after] = [part[0], part[1], part[2]];
+        let is_key = after.starts_with(':') || before.ends_with('[') && after.starts_with(',');
+        let is_nested = after.starts_with(":{") || after.starts_with(":[[");
+        if is_key && names.contains(name) || is_nested && CLOCK.contains(&&*plain(name)) {
+            return true;
+        }
+    }
+    record.split("[[").skip(1).any(|pair| pair.split_once(',').is_some_and(|(name, _)| names.contains(name)))
 }
 
 fn clock_of(value: &RawValue) -> Option<Clock> {

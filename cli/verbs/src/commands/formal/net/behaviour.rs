@@ -7,13 +7,20 @@ use super::{NetArgs, Property, Report, counted};
 /// The text shortens a list of places or transitions to this many. A firing sequence is always whole.
 const MAX_NAMES: usize = 12;
 
+const UNDECIDED: &str =
+    "the net is unbounded, and its coverability graph decides only bounds, dead transitions, `>=` and `>`";
+
 pub(super) fn report(extended: &ExtendedNet, analysis: &Analysis, args: &NetArgs, report: &mut Report) {
     let net = extended.underlying();
     let extensions = extended.extensions();
     let not_checked = (analysis.pump.is_some() && !extensions.is_empty()).then(|| {
         format!("the net is unbounded, and a coverability graph is unsound with {}", extensions.join(" and "))
     });
-    let unknown = not_checked.as_ref().map_or("unknown".to_owned(), |why| format!("not checked: {why}"));
+    let unknown = match &not_checked {
+        Some(why) => format!("not checked: {why}"),
+        None if analysis.end == End::Covered => format!("unknown: {UNDECIDED}"),
+        None => "unknown".to_owned(),
+    };
     report.json["not_checked"] = not_checked.into();
 
     let is_default = args.check.is_empty() && args.reach.is_empty() && args.never.is_empty();
@@ -53,6 +60,9 @@ pub(super) fn report(extended: &ExtendedNet, analysis: &Analysis, args: &NetArgs
         all.push(json!({ "kind": kind, "condition": text, "reachable": is_reachable, "witness": witness }));
     }
     report.json["conditions"] = all.into();
+    if report.verdict.is_none() && analysis.end == End::Covered {
+        report.json["not_checked"] = UNDECIDED.into();
+    }
 }
 
 fn state_space(analysis: &Analysis, report: &mut Report) {
