@@ -272,11 +272,7 @@ fn the_name_and_the_clock_of_a_peer_are_not_taken_for_the_records_own() {
 #[test]
 fn a_skipped_object_that_may_be_an_event_prevents_a_verdict() {
     let [b, a] = [r#"{"process":"b","clock":{"b":1},"msg":"x"}"#, r#"{"process":"a","clock":{"a":1}}"#];
-    for line in [
-        r#"{"process":"b","clok":{"b":1}}"#,
-        r#"{"process":"c","msg":"x"}"#,
-        r#"{"log":"{\"process\":\"c\",\"vc\":{\"c\":0}}"}"#,
-    ] {
+    for line in [r#"{"process":"b","clok":{"b":1}}"#, r#"{"log":"{\"process\":\"c\",\"vc\":{\"c\":0}}"}"#] {
         has(&report_on("skipped", &[b, a, line], "", 3), "it has no clock");
     }
 }

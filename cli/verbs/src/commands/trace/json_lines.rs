@@ -124,9 +124,7 @@ pub(super) fn read(
             }
         };
         let Some(value) = clock.and_then(|column| column.get(index)) else {
-            let has_process = process.is_some_and(|column| column.name_in(index).is_some());
-            let has_text = texts.iter().any(|column| column.get(index).is_some());
-            let is_event = clock.is_none() || has_process && has_text || has_other_clock(record, &names);
+            let is_event = clock.is_none() || has_other_clock(record, &names);
             logs.remark(number, if is_event { lacks("clock", clock, &CLOCK) } else { Remark::NoClock });
             continue;
         };
