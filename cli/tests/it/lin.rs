@@ -327,3 +327,14 @@ fn the_memory_limit_counts_the_history() {
     has(&text, "good: 3 operations on cas-register: ✓ linearizable");
     assert_snapshot!(text.lines().next().unwrap(), @"large.csv: ? not decided: the history and its check need more than 1.0 MiB of memory; try a larger --memory, or a shorter history");
 }
+
+#[test]
+fn a_model_that_was_passed_is_not_asked_for() {
+    let dir = folder("lin-model-passed");
+    write_file(
+        &dir,
+        "h",
+        "{:type :invoke :f :read :process 1}\n{:type :ok :f :read :process 1 :value {0 5, 1 5}}\n",
+    );
+    has(&prints(&dir, "lin h --model bank", 3), "; pass --initial");
+}

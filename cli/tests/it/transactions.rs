@@ -133,6 +133,7 @@ fn what_makes_no_sense_is_refused() {
         "lin operations --consistency serializable",
         "lin good --html page.html",
         "lin good --model kv",
+        "lin good --model list-append",
         "lin good --consistency repeatable",
     ];
     assert_snapshot!(usage_errors(&dir, &lines), @r#"
@@ -147,8 +148,24 @@ fn what_makes_no_sense_is_refused() {
     $ lin good --html page.html
     error: good: these are transactions, and --html shows single operations; leave it out
     $ lin good --model kv
-    error: good: line 1, column 38: unknown field `txn`, expected one of `client`, `call`, `return`, `op`, `output`; if it makes no difference, pass --column txn=ignore; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
+    error: good: these are transactions, which need no --model; leave it out
+    $ lin good --model list-append
+    error: invalid value 'list-append' for '--model <MODEL>': transactions need no --model; leave it out
     $ lin good --consistency repeatable
     error: invalid value 'repeatable' for '--consistency <C>': unknown consistency model `repeatable`; choose one of linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads; and for transactions read-uncommitted, strong-session-read-uncommitted, strong-read-uncommitted, read-committed, strong-session-read-committed, strong-read-committed, snapshot-isolation, strong-session-snapshot-isolation, strong-snapshot-isolation, serializable, strong-session-serializable, strict-serializable
     "#);
+}
+
+#[test]
+fn tied_times_leave_the_levels_with_real_time_undecided() {
+    let dir = folder("transactions-tied");
+    for (count, end, code) in [(20, 7, 3), (20, 9, 3), (19, 7, 0)] {
+        let line = |n| json!({"client": n, "call": 7, "return": end, "txn": [["r", n, []]], "ok": true});
+        write_file(&dir, "tied", &(0..count).map(|n| format!("{}\n", line(n))).collect::<String>());
+        let output = crate::synod(&dir, "lin tied");
+        assert_eq!(output.status.code(), Some(code));
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(text.contains("pass --consistency strong-session-serializable"), code == 3, "{text}");
+        assert!(crate::synod(&dir, "lin tied --consistency strong-session-serializable").status.success());
+    }
 }

@@ -306,7 +306,16 @@ fn check_text(
         notes.unread_columns = reading.unread_columns(text);
         let declared = keys::declared(args);
         notes.unread_columns.retain(|name| !declared.declares(name));
-        values::check_each_reading(path, text, args, options).map(CheckedHistory::Operations)
+        match values::check_each_reading(path, text, args, options) {
+            Err(Refusal::Malformed(_))
+                if args.model.is_some()
+                    && TransactionHistory::is_recognised(&events)
+                    && TransactionHistory::read(&events).is_ok() =>
+            {
+                Err(Refusal::Unsuitable("these are transactions, which need no --model; leave it out"))
+            }
+            checked => checked.map(CheckedHistory::Operations),
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use clap::Args;
-use synod_linearizability::{DataType, Format, outcomes::Definition};
+use synod_linearizability::{DataType, Format, outcomes::Definition, transactions::Model};
 
 use super::{bytes, time_limit};
 use crate::{exit, lin::consistency::RequestedModel};
@@ -65,7 +65,7 @@ pub(crate) struct LinArgs {
     /// The data type [default: inferred from the operations]: register, cas-register, kv, queue, stack, set,
     /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd. The
     /// last is the whole store of etcd's robustness tests; Jepsen's etcd logs are a cas-register
-    #[arg(long, value_name = "MODEL")]
+    #[arg(long, value_name = "MODEL", value_parser = data_type)]
     pub model: Option<DataType>,
 
     /// Check only this consistency model: linearizable, sequential, causal, read-your-writes,
@@ -168,4 +168,15 @@ pub(crate) struct LinArgs {
     /// Also write the history as a self-contained HTML timeline; takes one FILE only
     #[arg(long, value_name = "OUT")]
     pub html: Option<PathBuf>,
+}
+
+/// Users of Elle and Maelstrom pass the names of their workloads and isolation levels.
+fn data_type(name: &str) -> Result<DataType, String> {
+    if matches!(name.trim_start_matches("txn-"), "list-append" | "rw-register") {
+        return Err("transactions need no --model; leave it out".to_owned());
+    }
+    if name.parse::<Model>().is_ok() {
+        return Err(format!("this is an isolation level; pass --consistency {name}"));
+    }
+    name.parse::<DataType>().map_err(|error| error.to_string())
 }

@@ -116,9 +116,9 @@ impl Judgement {
             finding = OperationsVerdict::Linearizability(Verdict::NotLinearizable(Box::new(violation)), None);
         }
         if finding.exit() == Exit::Holds
-            && let Some(why) = responses::nothing_to_check(&history)
+            && let Some(why) = responses::nothing_to_check(&history, args)
         {
-            finding = OperationsVerdict::Nothing(why.to_owned());
+            finding = OperationsVerdict::Nothing(why);
         }
         if let OperationsVerdict::Linearizability(verdict @ Verdict::Linearizable { .. }, _) = &finding {
             if args.model.is_none() && hints::depends_on_owners(&history, options) {
@@ -288,7 +288,7 @@ fn refuse_unfamiliar_words(
         other.is_ok_and(|(other, _)| {
             // A row may have a second unfamiliar word behind the first.
             other.tally().doubts().is_empty()
-                && responses::nothing_to_check(&other) == responses::nothing_to_check(history)
+                && responses::nothing_to_check(&other, args) == responses::nothing_to_check(history, args)
                 && verdict(&other) == Exit::Holds
         })
     };

@@ -74,7 +74,7 @@ pub(super) fn refuse_hidden_roles(
             let failures =
                 failures.iter().map(|&word| Definition { word: word.to_owned(), meaning: Meaning::Fail });
             let other = reread(text, args, legend, failures.collect())?;
-            responses::nothing_to_check(&other).is_none().then_some(other)
+            responses::nothing_to_check(&other, args).is_none().then_some(other)
         };
 
         let matters =

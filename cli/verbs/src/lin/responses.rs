@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use synod_linearizability::{DataType, History, Op, Operation, Output, Return, Value, Violation};
 
 use super::refusal::Refusal;
+use crate::args::LinArgs;
 
 /// Returns the reason if no response could have been wrong: either none reveals any state, or the initial
 /// state was inferred from the reads (`is_start_inferred`) and no object is read a second time.
-pub(super) fn nothing_to_check(history: &History) -> Option<&'static str> {
+pub(super) fn nothing_to_check(history: &History, args: &LinArgs) -> Option<String> {
     let observes = |Operation { op, returned, .. }: &Operation| {
         returned.as_ref().is_some_and(|end| match op {
             Op::Transfer { .. } if history.is_start_inferred() => false,
@@ -17,13 +18,17 @@ pub(super) fn nothing_to_check(history: &History) -> Option<&'static str> {
     };
     let mut observations = history.operations().filter(observes).peekable();
     if observations.peek().is_none() {
-        return Some("no response could have been wrong, because no read succeeded");
+        return Some("no response could have been wrong, because no read succeeded".to_owned());
     }
     let mut keys = HashSet::new();
     let are_all_first = history.is_start_inferred() && observations.all(|read| keys.insert(read.key));
-    are_all_first.then_some(
-        "no response could have been wrong, because each object is read once and its initial value is unknown; pass --model and --initial",
-    )
+    if !are_all_first {
+        return None;
+    }
+    let flags = if args.model.is_some() { "--initial" } else { "--model and --initial" };
+    Some(format!(
+        "no response could have been wrong, because each object is read once and its initial value is unknown; pass {flags}"
+    ))
 }
 
 /// Returns the first drain that lists a value before one that was enqueued earlier. The search cannot see that,

@@ -52,10 +52,10 @@ impl Judgement {
         let model = model.unwrap_or(Model::STRICT_SERIALIZABLE);
         let check_split = |parts: &[u64], options: &Options| {
             let split = history.split(parts)?;
-            Some(exit(&split, &check_within(&split, options), model))
+            Some(exit(&split, &check_within(&split, options).doubting_tied_times(&split), model))
         };
         let splits = KeySplits::of(&columns, options, &check_split);
-        let report = check_within(&history, options);
+        let report = check_within(&history, options).doubting_tied_times(&history);
         let remarks = splits.compare(exit(&history, &report, model), &model.name())?;
         Ok(Judgement { model, tally: tally(text, &history), history, report, remarks })
     }
@@ -107,6 +107,12 @@ impl Judgement {
         Some(match gap {
             Gap::NoCalls | Gap::NoClients => {
                 format!("{gap}; pass --consistency {}", Model { order, ..self.model })
+            }
+            Gap::TiedTimes => {
+                format!(
+                    "{gap}; log microseconds or nanoseconds, or pass --consistency {}",
+                    Model { order, ..self.model }
+                )
             }
             Gap::NoOrder => format!("{gap}; --consistency read-committed forbids that"),
             _ => format!("{gap}; try a shorter history with unique values"),

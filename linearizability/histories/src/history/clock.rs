@@ -1,6 +1,9 @@
 //! Detects timestamps that are too coarse to order the operations.
 use super::Packed;
-use crate::{History, Verdict};
+use crate::{
+    History, Verdict,
+    transactions::{Status, TransactionHistory},
+};
 
 const REMEDY: &str = "log microseconds or nanoseconds, not whole seconds or milliseconds";
 /// A history with fewer such operations keeps its verdict: it is probably written by hand, with equal times on
@@ -74,5 +77,28 @@ impl History {
             (!instant || returned == call) && outer.any(|(.., other)| *other != client)
         };
         self.operations.iter().filter(shares_time).count()
+    }
+}
+
+impl TransactionHistory {
+    /// Applies the rule of [`History::remark_on_times`] for a pass to the committed transactions. Their keys do
+    /// not matter, because a cycle may use real time between any two.
+    #[doc(hidden)]
+    pub fn has_tied_times(&self) -> bool {
+        let committed = || self.transactions().iter().filter(|it| it.status == Status::Committed);
+        let mut ends: Vec<_> = committed().map(|it| (it.returned, it.client, it.call)).collect();
+        ends.sort_unstable();
+
+        let mut shared = 0;
+        for same_time in ends.chunk_by(|(one, ..), (other, ..)| one == other) {
+            let (_, first_client, _) = same_time[0];
+            if same_time.iter().any(|&(_, client, _)| client != first_client) {
+                shared += same_time.iter().filter(|&&(returned, _, call)| returned == Some(call)).count();
+            }
+        }
+
+        let last_call = committed().map(|it| it.call).max();
+        let first_end = committed().filter_map(|it| it.returned).min();
+        shared >= FEW.max(ends.len() / 2) || ends.len() >= FEW && last_call <= first_end
     }
 }

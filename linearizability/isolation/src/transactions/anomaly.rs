@@ -37,6 +37,9 @@ pub enum AnomalyKind {
     FutureRead,
     /// A read contradicts what its own transaction read and appended before.
     Internal,
+    /// A read misses an earlier write of its own transaction. Elle calls this `internal` too, so a report that
+    /// has this kind leaves out [`Internal`](Self::Internal).
+    OwnWriteMissed,
     /// Aborted read: an aborted transaction's append was read.
     G1a,
     /// Intermediate read: a read saw a version that was not the writing transaction's final one.
@@ -80,7 +83,7 @@ impl AnomalyKind {
             DuplicateElements => "duplicate-elements",
             IncompatibleOrder => "incompatible-order",
             FutureRead => "future-read",
-            Internal => "internal",
+            Internal | OwnWriteMissed => "internal",
             G1a => "G1a",
             G1b => "G1b",
             LostUpdate => "lost-update",
@@ -104,6 +107,13 @@ impl AnomalyKind {
 impl fmt::Display for AnomalyKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name())
+    }
+}
+
+/// Keeps one anomaly with the name `internal`: the one that more levels forbid.
+pub(super) fn keep_worst_internal(anomalies: &mut Vec<Anomaly>) {
+    if anomalies.iter().any(|anomaly| anomaly.kind == AnomalyKind::OwnWriteMissed) {
+        anomalies.retain(|anomaly| anomaly.kind != AnomalyKind::Internal);
     }
 }
 

@@ -9,15 +9,15 @@ use crate::{Options, sort};
 /// | level | proscribes also |
 /// |---|---|
 /// | read uncommitted (PL-1) | garbage-read, duplicate-elements, G0 |
-/// | read committed (PL-2) | incompatible-order, future-read, G1a, G1b, G1c |
-/// | snapshot isolation | internal, lost-update, G-single, G-nonadjacent, write-conflict |
+/// | read committed (PL-2) | incompatible-order, future-read, internal (an own write is missed), G1a, G1b, G1c |
+/// | snapshot isolation | any other internal, lost-update, G-single, G-nonadjacent, write-conflict |
 /// | serializable (PL-3) | G2 |
 ///
 /// (Adya 1999, except: snapshot isolation is the generalized one, where a snapshot may be old. Cerone &
 /// Gotsman 2016 show that it allows exactly the histories whose every cycle has two `rw` in a row, and that
 /// are internally consistent; G-single alone, Adya's PL-2+, would let a long fork pass. Where list appends
-/// make more visible than Adya's histories, anomalies are placed as Elle does. So a transaction that does not
-/// see its own append, which Adya excludes from all histories, counts as internal.)
+/// make more visible than Adya's histories, anomalies are placed as Elle does. Adya excludes from all
+/// histories a transaction that misses its own write, which is forbidden here from read committed on.)
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Level {
     /// Writes do not interleave.
@@ -50,7 +50,7 @@ pub(super) fn weakest_level(kind: AnomalyKind) -> Level {
     use AnomalyKind::*;
     match kind {
         GarbageRead | DuplicateElements | G0(_) => Level::ReadUncommitted,
-        IncompatibleOrder | FutureRead | G1a | G1b | G1c(_) => Level::ReadCommitted,
+        IncompatibleOrder | FutureRead | OwnWriteMissed | G1a | G1b | G1c(_) => Level::ReadCommitted,
         Internal | LostUpdate | GSingle(_) | GNonadjacent(_) | WriteConflict(_) => Level::SnapshotIsolation,
         NoOrder(_) | G2(_) => Level::Serializable,
     }
@@ -175,6 +175,11 @@ pub enum Gap {
     /// A search reached its limit, or values repeat.
     #[error("the order of the writes takes too long to find, or a value is written twice")]
     Search,
+    /// The model needs real time, and the clock was too coarse to show it.
+    #[error(
+        "most transactions begin and end at a shared time stamp, or all overlap, which may hide a violation"
+    )]
+    TiedTimes,
 }
 
 /// The result of analysing a history.
@@ -194,6 +199,7 @@ pub struct Report {
     verdicts: Vec<(Model, Verdict)>,
     /// The strongest order that the history shows.
     known_order: Order,
+    has_tied_times: bool,
     has_registers: bool,
 }
 
@@ -221,7 +227,7 @@ impl Report {
         history: &TransactionHistory,
         mut anomalies: Vec<Anomaly>,
         transactions: usize,
-        mut verdicts: Vec<(Model, Verdict)>,
+        verdicts: Vec<(Model, Verdict)>,
     ) -> Self {
         sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
         anomalies.dedup_by_key(|anomaly| anomaly.kind);
@@ -231,22 +237,38 @@ impl Report {
             (false, true) => Order::Session,
             (false, false) => Order::Data,
         };
-        // An order that the history does not show could only add anomalies, so a violation stands.
-        for (model, verdict) in &mut verdicts {
-            if model.order > known_order && verdict.holds() {
-                *verdict = Verdict::NoAnomalyFound;
-            }
-        }
-
-        Report {
+        let mut report = Report {
             anomalies,
             transactions,
             unordered_appends: 0,
             unordered_keys: 0,
             verdicts,
             known_order,
+            has_tied_times: false,
             has_registers: history.has_registers(),
+        };
+        report.withdraw_passes_beyond_known_order();
+        report
+    }
+
+    /// An order that the history does not show could only add anomalies, so a violation stands.
+    fn withdraw_passes_beyond_known_order(&mut self) {
+        for (model, verdict) in &mut self.verdicts {
+            if model.order > self.known_order && verdict.holds() {
+                *verdict = Verdict::NoAnomalyFound;
+            }
         }
+    }
+
+    /// Leaves the models with real time undecided if the history's times order too little for a pass to count.
+    #[doc(hidden)]
+    pub fn doubting_tied_times(mut self, history: &TransactionHistory) -> Self {
+        if history.has_calls() && history.has_tied_times() {
+            self.known_order = Order::Session;
+            self.has_tied_times = true;
+            self.withdraw_passes_beyond_known_order();
+        }
+        self
     }
 
     /// Returns the verdict on a model.
@@ -259,6 +281,7 @@ impl Report {
     pub fn gap(&self, model: Model) -> Option<Gap> {
         match model.order {
             _ if self.verdict(model) != Verdict::NoAnomalyFound => None,
+            Order::RealTime if self.has_tied_times => Some(Gap::TiedTimes),
             Order::RealTime if self.known_order < Order::RealTime => Some(Gap::NoCalls),
             Order::Session if self.known_order < Order::Session => Some(Gap::NoClients),
             _ if model.level == Level::ReadUncommitted && !self.has_registers => Some(Gap::NoOrder),

@@ -117,13 +117,14 @@ fn a_lost_update_that_nobody_looks_at() {
     assert_snapshot!(expect(lost, &["lost-update", "G2"], &["strong-read-committed"]), @"T0 and T1 both read x as [], and both appended to it");
 }
 
-/// A transaction that reads a list twice and finds it longer. Read committed allows that.
+/// A transaction that reads a list twice and finds it longer. Read committed allows that, but not that it
+/// misses its own append.
 #[test]
 fn internal_and_unrepeatable_reads() {
     let twice: [&[_]; 2] = [&[append("x", 1)], &[read("x", []), read("x", [1])]];
     assert_snapshot!(expect(twice, &["internal", "G-single"], &["strong-read-committed"]), @"T1 read x as [1], but its own earlier operations give []");
     let forgotten: [&[_]; 2] = [&[append("x", 1), read("x", [])], &[read("x", [1])]];
-    assert_snapshot!(expect(forgotten, &["internal"], &["strong-read-committed"]), @"T0 read x as [], but its own earlier operations give a list that ends with [1]");
+    assert_snapshot!(expect(forgotten, &["internal"], &["strong-read-uncommitted"]), @"T0 read x as [], but its own earlier operations give a list that ends with [1]");
 }
 
 #[test]

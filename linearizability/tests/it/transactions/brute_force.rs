@@ -106,19 +106,22 @@ impl<'h> Execution<'h> {
         true
     }
 
-    /// Returns whether each read finds some earlier state, or one that its own transaction has made by then.
+    /// Returns whether each read finds its own transaction's writes to the key, or without any, some earlier
+    /// state.
     fn reads_committed_states(&self, number: usize) -> bool {
-        let mut own = vec![self.latest().clone()];
+        let mut own = self.latest().clone();
+        let mut is_written = [false; KEYS];
         for operation in self.operations(number) {
             let key = index(operation.key());
             match operation {
                 Operation::Append { value, .. } => {
-                    let mut state = own[own.len() - 1].clone();
-                    self.write(&mut state[key], value);
-                    own.push(state);
+                    self.write(&mut own[key], value);
+                    is_written[key] = true;
                 }
                 Operation::Read { list: Some(found), .. } => {
-                    if !self.states.iter().chain(&own).any(|state| state[key] == *found) {
+                    let readable =
+                        if is_written[key] { std::slice::from_ref(&own) } else { &self.states[..] };
+                    if !readable.iter().any(|state| state[key] == *found) {
                         return false;
                     }
                 }

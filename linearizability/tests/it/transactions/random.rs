@@ -23,7 +23,7 @@ enum Reads {
     Serial,
     /// Each transaction from a snapshot.
     Snapshots,
-    /// Each read from an earlier state of its own choice.
+    /// Each read from an earlier state of its own choice, unless its transaction has written the key.
     Committed,
     /// Each read from wherever it likes, and two appends may have changed places.
     Anywhere,
@@ -118,7 +118,11 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
     }
 
     for (turn, &number) in order.iter().enumerate() {
-        let moment = if reads == Reads::Serial { turn } else { random.below(turn as u64 + 1) as usize };
+        let moment = if matches!(reads, Reads::Serial | Reads::Committed) {
+            turn
+        } else {
+            random.below(turn as u64 + 1) as usize
+        };
         let mut seen = states[moment].clone();
         for operation in &mut transactions[number].operations {
             match operation {
@@ -127,7 +131,9 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
                     let all = &lists[index(key)];
                     *list = Some(all[..random.below(all.len() as u64 + 1) as usize].to_vec());
                 }
-                Operation::Read { key, list } if reads == Reads::Committed => {
+                Operation::Read { key, list }
+                    if reads == Reads::Committed && seen[index(key)] == states[turn][index(key)] =>
+                {
                     *list = Some(states[random.below(turn as u64 + 1) as usize][index(key)].clone());
                 }
                 Operation::Read { key, list } => *list = Some(seen[index(key)].clone()),

@@ -25,6 +25,16 @@ fn a_later_read_of_a_register_is_examined_too() {
     }
 }
 
+#[test]
+fn read_committed_forbids_missing_an_own_write() {
+    let first = Transaction::called(1, 0, [Operation::append("x", 1)]).committed(5);
+    let second =
+        Transaction::called(1, 10, [Operation::append("x", 2), Operation::read("x", [1])]).committed(15);
+    let report = check(&TransactionHistory::of_registers([first, second]).expect("a history"));
+    assert_eq!(super::kinds(&report), ["internal"]);
+    assert_eq!(super::strongest(&report), ["strong-read-uncommitted"]);
+}
+
 /// Values that are written again hide whose was read; then an order of the transactions is searched for.
 #[test]
 fn values_may_repeat() {

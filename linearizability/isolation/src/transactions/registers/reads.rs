@@ -3,8 +3,11 @@
 //! Histories store a register as a list, so a write is an append, and a read finds at most one value.
 use crate::{
     Value,
-    hash::FastMap,
-    transactions::{Anomaly, AnomalyKind, Held, Name, Operation, Status, Transaction, TransactionHistory},
+    hash::{FastMap, FastSet},
+    transactions::{
+        Anomaly, AnomalyKind, Held, Name, Operation, Status, Transaction, TransactionHistory,
+        anomaly::keep_worst_internal,
+    },
 };
 
 /// Transactions by their numbers in the history; registers by the order in which they occur.
@@ -67,6 +70,7 @@ impl<'h> Registers<'h> {
         registers.mark_live(&numbers);
         registers.find_versions(&numbers);
         registers.read(&numbers);
+        keep_worst_internal(&mut registers.anomalies);
         registers.find_moments();
         registers
     }
@@ -184,11 +188,13 @@ impl<'h> Registers<'h> {
         for reader in self.live().collect::<Vec<_>>() {
             // What the transaction knows of a register from its own operations.
             let mut own = FastMap::<u32, Option<&Value>>::default();
+            let mut written = FastSet::<u32>::default();
             for (place, operation) in self.operations(reader).iter().enumerate() {
                 let index = numbers[operation.key()];
                 let found = match operation {
                     Operation::Append { value, .. } => {
                         own.insert(index, unless_initial(Some(value)));
+                        written.insert(index);
                         continue;
                     }
                     Operation::Read { list: None, .. } => continue,
@@ -197,7 +203,7 @@ impl<'h> Registers<'h> {
 
                 match own.insert(index, found) {
                     Some(known) if known == found => continue,
-                    // Read committed allows this, so the source of the new value is examined too.
+                    // Read committed allows a change between two reads, so the new value's source is examined too.
                     Some(known) => {
                         let (known, found) = (Held(known), Held(found));
                         let describe = |key| {
@@ -205,7 +211,12 @@ impl<'h> Registers<'h> {
                                 "T{reader} read {found} from {key}, but its own earlier operations give {known}"
                             )
                         };
-                        self.add(AnomalyKind::Internal, [reader], describe, index);
+                        let kind = if written.contains(&index) {
+                            AnomalyKind::OwnWriteMissed
+                        } else {
+                            AnomalyKind::Internal
+                        };
+                        self.add(kind, [reader], describe, index);
                     }
                     None => {}
                 }

@@ -6,7 +6,7 @@ use super::{List, Versions};
 use crate::{
     Value,
     hash::{FastMap, FastSet},
-    transactions::{Anomaly, AnomalyKind, List as Shown, Name, Operation},
+    transactions::{Anomaly, AnomalyKind, List as Shown, Name, Operation, anomaly::keep_worst_internal},
 };
 
 /// What a transaction knows of a list from its own operations.
@@ -15,10 +15,12 @@ struct Own<'h> {
     /// The transaction that these notes are about. They are replaced when the next transaction comes to the
     /// list.
     transaction: Option<u32>,
-    /// What it read last …
+    /// What it read last.
     read: Option<&'h [Value]>,
-    /// … and appended since.
+    /// All that it has appended.
     appended: Vec<&'h Value>,
+    /// The number of its appends before that read.
+    appends_before_read: usize,
     /// The longest prefix of the order that it read.
     longest: &'h [Value],
     /// Its reads that are not prefixes of the order.
@@ -33,7 +35,7 @@ impl<'h> Own<'h> {
             self.longest = read;
         }
         self.read = Some(read);
-        self.appended.clear();
+        self.appends_before_read = self.appended.len();
     }
 }
 
@@ -102,6 +104,7 @@ impl<'h> Versions<'h> {
         for number in broken {
             self.lists[number as usize].is_broken = true;
         }
+        keep_worst_internal(&mut found.anomalies);
         found.anomalies
     }
 
@@ -236,7 +239,8 @@ fn describe_divergence(list: &List<'_>, reader: u32, read: &[Value]) -> String {
 
 /// Checks Cerone's axiom INT: a list is what its own transaction read last, and what it appended since.
 fn check_internal(list: &List<'_>, reader: u32, read: &[Value], own: &Own<'_>, found: &mut Found) {
-    let Own { read: before, appended, .. } = own;
+    let before = own.read;
+    let appended = &own.appended[own.appends_before_read..];
     let kept = read.len().checked_sub(appended.len());
     let ends_right = kept.is_some_and(|kept| read[kept..].iter().eq(appended.iter().copied()));
     let begins_right = before.is_none_or(|before| kept == Some(before.len()) && read.starts_with(before));
@@ -244,7 +248,10 @@ fn check_internal(list: &List<'_>, reader: u32, read: &[Value], own: &Own<'_>, f
         return;
     }
 
-    found.add(AnomalyKind::Internal, &[reader], || {
+    let elements: FastSet<&Value> = read.iter().collect();
+    let has_own_appends = own.appended.iter().all(|value| elements.contains(value));
+    let kind = if has_own_appends { AnomalyKind::Internal } else { AnomalyKind::OwnWriteMissed };
+    found.add(kind, &[reader], || {
         let appended: Vec<Value> = appended.iter().copied().cloned().collect();
         let key = Name(list.key);
         let read = Shown(read);
