@@ -167,6 +167,29 @@ fn bad_options_name_the_remedy() {
 }
 
 #[test]
+fn an_option_after_the_dashes_needs_two_more() {
+    let run =
+        |words: &str| run_command(empty_folder("misplaced"), &format!("{TEST_ARGS} --bin echo -- {words}"));
+    run("x --nemesis partition").assert_output(EXIT_USAGE, &["--nemesis follows `--`", "`-- --`"]);
+    run("x --seed=2").assert_output(EXIT_USAGE, &["--seed follows `--`"]);
+    run("-- x --seed 2").assert_output(EXIT_NODE_FAILED, &["seed 1", "): x --seed 2"]);
+}
+
+#[test]
+fn a_script_from_windows_gets_its_own_remedy() {
+    for (script, remedy) in
+        [("#!/usr/bin/env sh\r\n", "LF line endings"), ("\u{feff}#!/bin/sh\n", "without a BOM")]
+    {
+        let folder = empty_folder("windows");
+        fs::write(folder.join("node"), script).unwrap();
+        fs::set_permissions(folder.join("node"), fs::Permissions::from_mode(0o755)).unwrap();
+        let result = run_command(folder, &format!("{TEST_ARGS} --bin ./node"));
+        result.assert_output(EXIT_NODE_FAILED, &[remedy]);
+        assert!(!result.text.contains("empty folder"));
+    }
+}
+
+#[test]
 fn a_long_dash_is_read_as_two_short_ones() {
     let result = test_node_script("dash", "–-nemesis partition --json", &format!("{ANSWER_INIT}{SERVE_IDS}"));
     result.assert_output(EXIT_UNKNOWN, &["`–-nemesis` has a long dash", "the network needs two nodes"]);

@@ -1,7 +1,7 @@
 //! `Call`, one entry in the history of a Maelstrom test: a client's request, its reply and its outcome.
 use std::{fmt, sync::Arc, time::Duration};
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::{
     error_code::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED},
@@ -54,6 +54,23 @@ impl Outcome {
             Some(code @ (1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30)) => Outcome::Failed(code),
             _ => Outcome::Unknown,
         }
+    }
+}
+
+/// Says whether two replies to one request can both be true.
+pub(crate) fn can_both_be_true(first: &str, second: &str) -> bool {
+    let [one, other] = [first, second].map(|reply| {
+        let mut body: Map<String, Value> = serde_json::from_str(reply).unwrap_or_default();
+        body.remove("msg_id");
+        Value::from(body)
+    });
+    // A read has no effect, and the state may change between its replies.
+    let is_read = |body: &Value| {
+        matches!(body["type"].as_str(), Some("read_ok" | "poll_ok" | "list_committed_offsets_ok"))
+    };
+    match (Outcome::of(first), Outcome::of(second)) {
+        (Outcome::Unknown, _) | (_, Outcome::Unknown) | (Outcome::Failed(_), Outcome::Failed(_)) => true,
+        _ => one == other || is_read(&one) || is_read(&other),
     }
 }
 

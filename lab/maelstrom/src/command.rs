@@ -54,7 +54,15 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         .bin_name(program)
         .no_binary_name(true)
         .max_term_width(synod_cli_shell::help_width());
-    let parsed = command.try_get_matches_from(&words).and_then(|it| MaelstromArgs::from_arg_matches(&it));
+    let checked_words = match without_misplaced_options(&command, &words) {
+        Ok(words) => words,
+        Err(why) => {
+            eprintln!("error: {why}");
+            return EXIT_USAGE;
+        }
+    };
+    let parsed =
+        command.try_get_matches_from(checked_words).and_then(|it| MaelstromArgs::from_arg_matches(&it));
     let result = match parsed.map(|args| args.command) {
         Ok(Command::Test(args)) => run_tests(&args, &|overrides| rerun_command(program, &words, overrides)),
         Ok(Command::Check(args)) => check::run(args),
@@ -73,6 +81,31 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
     };
     eprintln!("error: {why}");
     code
+}
+
+/// Refuses an option of Synod after `--`, because the node would get it and the test would run without it. A
+/// second `--` in a row allows such words, and is removed.
+fn without_misplaced_options(command: &clap::Command, words: &[OsString]) -> Result<Vec<OsString>, String> {
+    let Some(dashes) = words.iter().position(|word| word == "--") else { return Ok(words.to_vec()) };
+    let arguments = &words[dashes + 1..];
+    if arguments.first().is_some_and(|word| word == "--") {
+        return Ok([&words[..dashes], arguments].concat());
+    }
+
+    let mut names = Vec::new();
+    for option in command.find_subcommand(&words[0]).into_iter().flat_map(clap::Command::get_arguments) {
+        names.extend(option.get_long());
+        names.extend(option.get_all_aliases().unwrap_or_default());
+    }
+    for option in arguments.iter().filter_map(|word| word.to_str()?.strip_prefix("--")) {
+        let name = option.split_once('=').map_or(option, |(name, _)| name);
+        if names.contains(&name) {
+            return Err(format!(
+                "--{name} follows `--`, so it would go to the node; move it before `--`, or write `-- --` if the node takes it"
+            ));
+        }
+    }
+    Ok(words.to_vec())
 }
 
 /// Returns the command line for one test, with these options in place of its own.

@@ -52,6 +52,10 @@ pub struct Run {
     pub(crate) stray_replies: Option<(String, u64)>,
     /// The first reply that breaks the protocol, and that Maelstrom's clients would only ignore.
     pub(crate) ignored_reply: Option<String>,
+    /// The first two replies to one request that cannot both be true.
+    pub(crate) contradiction: Option<String>,
+    /// Whether a request of the workload has reached a node after its restart.
+    pub(crate) has_asked_restarted_node: bool,
     /// Why Maelstrom would refuse a message that belongs to no call of the workload, or the envelope of a
     /// reply.
     pub(crate) schema_violation: Option<String>,

@@ -11,6 +11,8 @@ pub(crate) const EXTRA_FIELD: &str = "extra field";
 pub(crate) const REFUSED_REPLY: &str = "refused reply";
 /// A reply breaks the protocol in another way, such as an error whose `text` is not a string.
 pub(crate) const ODD_REPLY: &str = "odd reply";
+/// A request got two replies that cannot both be true.
+pub(crate) const CONTRADICTORY_REPLIES: &str = "contradictory replies";
 pub(crate) const NO_REPLY: &str = "no reply";
 /// Fewer requests were served than the test requires.
 pub(crate) const UNAVAILABLE: &str = "unavailable";

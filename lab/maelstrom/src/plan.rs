@@ -4,7 +4,7 @@ use std::{mem::discriminant, time::Duration};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{Fault, Random, Test, Timing, random::purpose};
+use crate::{Fault, Nemesis, Random, Test, Timing, random::purpose};
 
 /// The two versions have the same fields. Start times, clock offsets and jitter are fixed in the first, and
 /// seeded in the second.
@@ -55,6 +55,13 @@ fn has_same_shape(request: &Value, sample: &Value) -> bool {
         && wanted.iter().all(|(name, value)| fields.get(name).is_some_and(|it| is_same_kind(it, value)))
 }
 
+/// Returns the time by which the first kill must end. A client of a killed node waits for its timeout, and
+/// should then have an eighth of the test left.
+fn latest_restart(test: &Test) -> u64 {
+    let reserved = test.workload.timeout(test) + test.time_limit / 8;
+    micros(test.time_limit.saturating_sub(reserved).max(test.time_limit / 4))
+}
+
 impl Plan {
     /// Draws requests at the test's rate, and for each class of faults a series of faults with calm times
     /// between them.
@@ -69,6 +76,8 @@ impl Plan {
             // A test may have room for only one fault, which then must not be over in a moment.
             let is_short = test.time_limit <= 3 * test.nemesis_interval;
             let mut min_length = if is_short { test.time_limit / 4 } else { Duration::ZERO };
+            // Only a later request shows what a restarted node has forgotten, and final reads are such requests.
+            let mut needs_later_requests = class == Nemesis::Kill && !test.workload.has_final_reads();
             loop {
                 at += micros(random.around(mean_gap));
                 if at >= end {
@@ -76,8 +85,19 @@ impl Plan {
                 }
                 let until = end.min(at + 1 + micros(random.around(test.nemesis_interval).max(min_length)));
                 let fault = class.draw(test.nodes.len(), &mut random);
+                let latest_end = if needs_later_requests { latest_restart(test) } else { end };
+                let is_cut_short = until > latest_end;
+                if is_cut_short {
+                    at = at.min(latest_end - end / 8);
+                }
+                let until = until.min(latest_end);
                 items.push(Planned { at, action: Action::Fault(fault, until) });
+                // A second kill would take the time that was set aside for requests.
+                if is_cut_short && is_short {
+                    break;
+                }
                 at = until;
+                needs_later_requests = false;
                 mean_gap = test.nemesis_interval;
                 min_length = Duration::ZERO;
             }

@@ -11,11 +11,12 @@ const EVERY_REPLY: &str = "Every Request Is Answered";
 const AVAILABILITY: &str = "Availability";
 
 /// These findings are about the form of a reply.
-const ILL_FORMED: [&str; 4] = [
+const ILL_FORMED: [&str; 5] = [
     finding_kind::MALFORMED_REPLY,
     finding_kind::EXTRA_FIELD,
     finding_kind::REFUSED_REPLY,
     finding_kind::ODD_REPLY,
+    finding_kind::CONTRADICTORY_REPLIES,
 ];
 
 /// These findings go beyond the workload's property, so each is a property of its own.

@@ -1,5 +1,11 @@
 //! The result of a test, for people and as JSON.
-use std::{fmt::Write, io::ErrorKind, path::Path, time::Duration};
+use std::{
+    fmt::Write,
+    fs::File,
+    io::{ErrorKind, Read},
+    path::Path,
+    time::Duration,
+};
 
 use serde_json::{Map, Value, json};
 use synod_lab_programs::Stopped;
@@ -51,9 +57,10 @@ impl CheckedRun {
             if let Some(input) = &broken.input {
                 text += &format!("  its last input: {}\n", truncate_for_report(input));
             }
-            if matches!(broken.why, Stopped::Exited(_)) && self.run.calls.is_empty() && test.scratch.is_some()
+            if self.run.calls.is_empty()
+                && let Some(hint) = hint_on_start(&broken.why, test)
             {
-                text += "  it started in an empty folder; name your files in its arguments, or by absolute paths\n";
+                text += &format!("  {hint}\n");
             }
             if !self.stderr.is_empty() {
                 text += &format!("  the end of its stderr:\n    {}\n", self.stderr.join("\n    "));
@@ -270,5 +277,28 @@ impl Report {
         json["repeated"] = self.repeated.map(|it| format!("{it:?}").to_lowercase()).into();
         json["shrunk"] = self.shrunk.as_ref().map(|shrunk| shrunk.json(test)).into();
         json
+    }
+}
+
+/// Names what may have kept a node from starting.
+fn hint_on_start(why: &Stopped, test: &Test) -> Option<&'static str> {
+    if !matches!(why, Stopped::Exited(_) | Stopped::NotStarted(_)) {
+        return None;
+    }
+
+    // A program that cannot be read leaves this empty.
+    let mut start = Vec::new();
+    let _ = File::open(test.command.first()?).and_then(|file| file.take(256).read_to_end(&mut start));
+    let first_line = start.split(|&byte| byte == b'\n').next()?;
+    if first_line.starts_with("\u{feff}#!".as_bytes()) {
+        Some("a byte order mark hides its `#!` line; save it as UTF-8 without a BOM")
+    } else if first_line.starts_with(b"#!") && first_line.ends_with(b"\r") {
+        Some("its `#!` line ends with a carriage return; save it with LF line endings")
+    } else if matches!(why, Stopped::Exited(_)) && test.scratch.is_some() {
+        Some(
+            "if it cannot find a file: it starts in an empty folder, so name your files in its arguments, or by absolute paths",
+        )
+    } else {
+        None
     }
 }

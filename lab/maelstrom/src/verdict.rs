@@ -119,6 +119,9 @@ impl Test {
             .iter()
             .for_each(|what| findings.warn(finding_kind::ODD_REPLY, &[], &|| what.clone()));
         self.check_calls(&run.calls, &mut findings);
+        if let Some(what) = &run.contradiction {
+            findings.violate(finding_kind::CONTRADICTORY_REPLIES, &[], &|| what.clone());
+        }
         self.check_progress(&run.calls, &mut findings);
         if self.workload.needs_every_reply() {
             check_timeouts(run, &mut findings);
@@ -222,6 +225,11 @@ impl Test {
             }
             Action::Fault(Fault::Pause(_), _) if run.is_real_time && !cfg!(unix) => {
                 Some("this system cannot pause a node in real time; use the stepped mode")
+            }
+            Action::Fault(Fault::Kill(_), _)
+                if self.nemeses.contains(&Nemesis::Kill) && !run.has_asked_restarted_node =>
+            {
+                Some("no request reached a restarted node; raise --time-limit or --concurrency")
             }
             Action::Request(..) | Action::Fault(Fault::Kill(_) | Fault::Pause(_) | Fault::Clock(..), _) => {
                 None

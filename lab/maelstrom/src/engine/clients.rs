@@ -3,7 +3,7 @@
 //! With n nodes, client i < n only sends `init` and the workload's setup to node i, so its index is also that
 //! of its node. The other clients make the requests of the plan, and then the final reads. As in Jepsen, a
 //! client takes a new `process` number after a call with an unknown outcome.
-use std::{borrow::Cow, collections::BTreeSet, time::Duration};
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc, time::Duration};
 
 use serde_json::{Value, json};
 use synod_lab_programs::Stopped;
@@ -15,6 +15,7 @@ use super::{
 };
 use crate::{
     Action, Call, Outcome, Planned, Test, Timing,
+    call::can_both_be_true,
     message::{Message, ReservedFields, truncate_for_report},
     trace::Body,
     verdict::schema_violation,
@@ -34,8 +35,8 @@ pub(super) struct Client {
     pub(super) node: usize,
     /// The number of requests so far, which is the `msg_id` of the latest one.
     pub(super) sent: u64,
-    /// The requests to which a node has sent a reply.
-    pub(super) answered: BTreeSet<u64>,
+    /// The first reply that a node has sent to each request, by the request's `msg_id`.
+    answered: BTreeMap<u64, Arc<str>>,
     pending: Option<Pending>,
     /// Jepsen's process number in the history. It is unrelated to the engine's `processes`, which run the
     /// nodes.
@@ -57,7 +58,7 @@ impl Client {
         let nodes = test.nodes.len();
         let name = client_id(index).to_string();
         let process = index.saturating_sub(nodes) as u64;
-        let answered = BTreeSet::new();
+        let answered = BTreeMap::new();
         let session = test.workload.session();
         Client { name, node: index % nodes, sent: 0, answered, pending: None, process, session }
     }
@@ -298,6 +299,32 @@ impl Engine<'_> {
     fn trace_gave_up(&mut self, index: usize) {
         let caller = self.caller(index);
         self.trace(Place::Client(caller.client), StepKind::GaveUp { caller });
+    }
+
+    /// Remembers the first reply to a request, and notes what is wrong with a later one.
+    pub(super) fn compare_with_first_reply(&mut self, client: usize, request: u64, reply: &Message) {
+        let Message { dest, body, .. } = reply;
+        let Some(first) = self.clients[client].answered.get(&request) else {
+            self.clients[client].answered.insert(request, body.clone());
+            return;
+        };
+
+        // A fault can make a forwarded request arrive twice, and each copy may get its own answer.
+        let has_faults = !self.run.faults.is_empty();
+        let may_be_duplicated = has_faults && self.run.traffic.servers > 0;
+        if !may_be_duplicated && !can_both_be_true(first, body) {
+            let [first, second] = [first, body].map(|body| truncate_for_report(body));
+            self.run
+                .contradiction
+                .get_or_insert(format!("a request of {dest} got {first}, and then {second}"));
+        } else if !has_faults {
+            self.note_odd_reply(reply, "a request got a second reply");
+        }
+    }
+
+    /// Maelstrom's clients would only ignore such a reply, so the run notes the first one and goes on.
+    pub(super) fn note_odd_reply(&mut self, reply: &Message, why: &str) {
+        self.run.ignored_reply.get_or_insert_with(|| format!("{why}: {}", truncate_for_report(&reply.body)));
     }
 
     /// Counts a reply that no client waits for, and keeps a description of the first.

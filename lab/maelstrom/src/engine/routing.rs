@@ -94,6 +94,10 @@ impl Engine<'_> {
             Endpoint::Client(client) if client != to && !process.is_ready => {
                 self.drop_packet(&packet, Loss::Down)
             }
+            Endpoint::Client(client) if client != to => {
+                self.run.has_asked_restarted_node |= process.boot_count > 1;
+                self.deliver_or_hold(to, packet)?;
+            }
             _ => self.deliver_or_hold(to, packet)?,
         }
         Ok(())
@@ -278,20 +282,8 @@ impl Engine<'_> {
             let body = Body(message.body.clone());
             let (place, caller) = if let Endpoint::Client(client) = to {
                 let in_reply_to = ReservedFields::of(&message.body).in_reply_to;
-                let protocol_error = match in_reply_to.as_u64() {
-                    // A second reply is reported only before any fault, since a fault can make a forwarded
-                    // request arrive twice.
-                    Some(in_reply_to) => (!self.clients[client].answered.insert(in_reply_to)
-                        && self.run.faults.is_empty())
-                    .then_some("a request got a second reply"),
-                    None => (!in_reply_to.is_null()).then_some("`in_reply_to` must be an integer"),
-                };
-                // Maelstrom's clients would only ignore such a reply, so the run notes the first one and goes
-                // on.
-                if let Some(why) = protocol_error {
-                    self.run
-                        .ignored_reply
-                        .get_or_insert_with(|| format!("{why}: {}", truncate_for_report(&message.body)));
+                if !in_reply_to.is_u64() && !in_reply_to.is_null() {
+                    self.note_odd_reply(&message, "`in_reply_to` must be an integer");
                 }
                 // The trace has no call to attach a stray reply to.
                 let Some(number) =
@@ -300,6 +292,7 @@ impl Engine<'_> {
                     self.note_stray_reply(&message, "has no `in_reply_to` with the `msg_id` of a request");
                     continue;
                 };
+                self.compare_with_first_reply(client, number, &message);
                 let via = node_id(self.clients[client].node);
                 let caller = Caller { client: client_id(client), number, via };
                 effects.push(Effect::Reply(caller, Answer::Done(body)));

@@ -75,6 +75,44 @@ fn a_fault_that_strikes_nothing_leaves_no_verdict() {
 }
 
 #[test]
+fn a_kill_is_followed_by_requests_or_leaves_no_verdict() {
+    let mut test = new_test(Name::Echo, 3);
+    test.nemeses = vec![Nemesis::Kill];
+    test.clients = 3;
+    test.rate = 5.0;
+    test.time_limit = Duration::from_secs(10);
+    test.nemesis_interval = Duration::from_secs(10);
+    for seed in 1..=10 {
+        test.seed = seed;
+        assert_valid(&run_random_plan(&test, echo));
+    }
+
+    let items = vec![echo_request_at(0, 0), fault_between(5, 20, Fault::Kill(vec![0]))];
+    let result = run_plan(&test, &Plan { items, end: 20 * MS }, echo);
+    assert!(unknown_reasons(&result).contains("no request reached a restarted node"));
+}
+
+#[test]
+fn a_second_reply_must_not_contradict_the_first() {
+    for (mut second, verdict) in [
+        (json!({"type": "echo_ok", "echo": "other"}), Verdict::Invalid),
+        (json!({"type": "error", "code": 11}), Verdict::Invalid),
+        (json!({"type": "error", "code": 13}), Verdict::Valid),
+        (json!({"type": "echo_ok", "echo": "hello", "msg_id": 9}), Verdict::Valid),
+    ] {
+        second["in_reply_to"] = 1.into();
+        let mut test = new_test(Name::Echo, 1);
+        test.is_strict = false;
+        let result = run_plan(&test, &Plan { items: vec![echo_request_at(0, 0)], end: MS }, move |node| {
+            echo(node);
+            node.send("c2", &second);
+        });
+        assert_eq!(result.verdict, verdict);
+        assert_eq!(result.findings.doubts.len(), usize::from(verdict == Verdict::Valid));
+    }
+}
+
+#[test]
 fn a_pause_holds_requests_and_a_kill_loses_them() {
     let items = vec![
         fault_between(0, 100, Fault::Pause(vec![0])),
