@@ -43,8 +43,16 @@ pub(crate) fn checks_deadlock(cfg: &str) -> Option<bool> {
 
 /// Blanks `CHECK_DEADLOCK` out, which older versions of TLC do not know. Lines keep their numbers.
 pub(crate) fn without_deadlock_setting(cfg: &str) -> String {
+    blanked(cfg, deadlock_settings(cfg).into_iter().map(|(range, _)| range))
+}
+
+pub(crate) fn without_section(cfg: &str, keyword: &str) -> String {
+    blanked(cfg, tokens(cfg).filter(|(section, _)| *section == keyword).map(|(_, token)| token.bytes))
+}
+
+fn blanked(cfg: &str, ranges: impl Iterator<Item = Range<usize>>) -> String {
     let mut text = cfg.to_owned();
-    for (range, _) in deadlock_settings(cfg) {
+    for range in ranges {
         let blanks: String =
             cfg[range.clone()].bytes().map(|byte| if byte == b'\n' { '\n' } else { ' ' }).collect();
         text.replace_range(range, &blanks);

@@ -129,7 +129,7 @@ fn fall_back_to_tlc(
 }
 
 /// TLC would run a spec's commands and write its files, so it gets such a spec only if the user asks for it.
-fn may_do_io(module: &Module) -> bool {
+pub(crate) fn may_do_io(module: &Module) -> bool {
     let (files, mut texts): (Vec<_>, Vec<_>) = texts_from(&module.tla).into_iter().unzip();
     // TLC reads other bytes than UTF-8 in its own way, so they could hide a command from this search.
     let is_opaque = |file| std::fs::read(file).is_ok_and(|bytes| str::from_utf8(&bytes).is_err());

@@ -35,6 +35,7 @@ mod narrow;
 mod queries;
 pub(crate) use queries::LogQueries;
 mod folds;
+pub(crate) use folds::children;
 mod member_type;
 mod stepper;
 mod relax;

@@ -204,6 +204,14 @@ pub(crate) fn properties(cfg: &str) -> Vec<&str> {
 pub(crate) const ONE_DRAW: &str =
     r"only one random draw was checked; write `\E` or `\A` in place of RandomElement, which try all";
 
+pub(crate) fn no_fair_behaviour(has_constraints: bool) -> &'static str {
+    if has_constraints {
+        "no fair behaviour stays within the constraints, so any liveness property would hold; bound the model in its actions"
+    } else {
+        "the spec has no fair behaviour, so any liveness property would hold; ask for fairness only of steps that it allows"
+    }
+}
+
 pub(crate) const DEADLOCK_IS_OFF: &str = "CHECK_DEADLOCK is off";
 
 pub(crate) fn not_checked<'a>(

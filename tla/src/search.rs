@@ -24,7 +24,7 @@ use crate::{
     eval::{Budget, EvalResult, Limit, Limits, Stop, invalid, never_fired, note_printed},
     expr::Name,
     liveness::Graph,
-    report::{ONE_DRAW, not_checked},
+    report::{ONE_DRAW, no_fair_behaviour, not_checked},
     store::{Rows, Store, row_bytes},
     translate::{Location, SpecError, TranslatedModel},
 };
@@ -121,7 +121,7 @@ struct Search<'s, 'a> {
     printed: Vec<String>,
     /// The state in which the check of liveness could not evaluate a formula.
     failed_state: Option<usize>,
-    /// The check of liveness clears this if the constraints cut off every fair behaviour.
+    /// The check of liveness clears this if it finds no fair behaviour.
     has_fair_behaviour: bool,
 }
 
@@ -161,10 +161,7 @@ pub(crate) fn search(
             }
             Err(error) => return Err(error),
         }
-        reduced.warnings.push(format!(
-            "{asymmetry}, so the search was repeated without the SYMMETRY; look for a CHOOSE or a constant that \
-             singles out a model value"
-        ));
+        reduced.warnings.push(without_symmetry(&asymmetry));
     }
     if model.spec.liveness.is_empty() || reduced.outcome.verdict != Verdict::Holds {
         return Ok(reduced);
@@ -196,11 +193,58 @@ fn search_once(
     let group =
         if reductions == Reductions::All { reduction::group_of(model, limits.memory) } else { Ok(None) };
     let unusable_symmetry = group.as_ref().err().cloned();
+    let is_reduced = reductions != Reductions::None;
+    with_search(model, checks_deadlock, is_reduced, group.ok().flatten(), limits, |mut search| {
+        let mut report = search.run()?;
+        report.warnings.extend(unusable_symmetry);
+        if model.draws_at.is_some() {
+            report.gap = Some(ONE_DRAW.into());
+        }
+        // The evaluator's meter counts units of work, against which a search can be limited.
+        let work = search.pool.local_worker.evaluator.machine.meter.work;
+        Ok(Report { steps: search.steps, work, printed: search.printed, ..report })
+    })
+}
+
+/// Searches within the limits for a reason to doubt that a model holds under its `SYMMETRY`.
+pub(crate) fn refute_symmetry(
+    model: &TranslatedModel,
+    checks_deadlock: bool,
+    limits: Limits,
+) -> Option<String> {
+    let group = reduction::group_of(model, limits.memory).ok()??;
+    let is_reduced = true;
+    with_search(model, checks_deadlock, is_reduced, Some(group), limits, |mut search| {
+        match search.explore() {
+            Err(Failure { cause: Cause::Violated(name), .. }) => {
+                Some(format!("the SYMMETRY hides a violation of {name}"))
+            }
+            _ => search.find_asymmetry().ok()?,
+        }
+    })
+}
+
+/// Says why a search was repeated.
+pub(crate) fn without_symmetry(asymmetry: &str) -> String {
+    format!(
+        "{asymmetry}, so the search was repeated without the SYMMETRY; look for a CHOOSE or a constant that \
+         singles out a model value"
+    )
+}
+
+fn with_search<T>(
+    model: &TranslatedModel,
+    checks_deadlock: bool,
+    is_reduced: bool,
+    group: Option<Group>,
+    limits: Limits,
+    work: impl FnOnce(Search<'_, '_>) -> T,
+) -> T {
     let shared = &SharedSearch {
         model,
         checks_deadlock,
-        is_reduced: reductions != Reductions::None,
-        group: group.ok().flatten(),
+        is_reduced,
+        group,
         budget: Budget::new(limits),
         store: Store::new(),
         states: RwLock::default(),
@@ -208,7 +252,7 @@ fn search_once(
     };
 
     thread::scope(|scope| {
-        let mut search = Search {
+        work(Search {
             shared,
             pool: Pool::new(scope, shared),
             parents: Vec::new(),
@@ -218,16 +262,7 @@ fn search_once(
             printed: Vec::new(),
             failed_state: None,
             has_fair_behaviour: true,
-        };
-
-        let mut report = search.run()?;
-        report.warnings.extend(unusable_symmetry);
-        if model.draws_at.is_some() {
-            report.gap = Some(ONE_DRAW.into());
-        }
-        // The evaluator's meter counts units of work, against which a search can be limited.
-        let work = search.pool.local_worker.evaluator.machine.meter.work;
-        Ok(Report { steps: search.steps, work, printed: search.printed, ..report })
+        })
     })
 }
 
@@ -417,9 +452,7 @@ impl<'a> Search<'_, 'a> {
         report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
         report.verdicts = undecided_verdicts;
         if !self.has_fair_behaviour {
-            let why = "no fair behaviour stays within the constraints, so any liveness property would hold; \
-                bound the model in its actions";
-            report.gap = Some(why.into());
+            report.gap = Some(no_fair_behaviour(model.has_constraints()).into());
         }
 
         let has_fired: Vec<_> =
@@ -427,7 +460,7 @@ impl<'a> Search<'_, 'a> {
         let action_call_sites = &self.pool.local_worker.evaluator.compiler.sites;
         report.never_fired =
             (!self.parents.is_empty()).then(|| never_fired(action_call_sites, &has_fired, &model.actions));
-        report.asymmetry = self.pool.local_worker.find_asymmetry();
+        report.asymmetry = self.find_asymmetry()?;
         Ok(report)
     }
 

@@ -17,6 +17,7 @@ use crate::{
     Engine, Limit, Model, Module, NoVerdict, Partial, Report, SpecDir, TlaError, Verdict, cfg,
     module::folder_of,
     report::ONE_DRAW,
+    search::without_symmetry,
     spec_dir::temporary_folder,
     translate::{Purpose, translate},
 };
@@ -25,6 +26,7 @@ mod process;
 use process::output_until;
 mod output;
 use output::read;
+mod doubts;
 mod property;
 mod state;
 mod value;
@@ -59,7 +61,9 @@ pub(crate) fn run_with_output(
     model: &Model,
     settings: Settings,
 ) -> Result<(Report, String), TlaError> {
-    let attempt = || run_once(&specs.module(model), settings, model.name().starts_with("large"));
+    let module = specs.module(model);
+    let cfg = module.cfg_text()?;
+    let attempt = || run_once(&module, &cfg, None, settings, model.name().starts_with("large"));
     let to_error = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
     let (report, printed) = match attempt()? {
         (Err(_), _) => attempt()?,
@@ -91,16 +95,36 @@ pub(crate) fn check(module: &Module, settings: Settings) -> Result<Report, Box<N
         };
         TlaError::BadModule { path: module.tla.clone(), why: format!("TLC has no verdict: {why}{remedy}") }
     };
-    // The size of a user's model is unknown, so it gets the JVM options for a large one.
-    let is_large = true;
-    let (report, output) = run_once(module, settings, is_large)?;
-    let mut report = report.map_err(|why| {
-        let known = Partial { printed: output::printed(&output), ..Partial::default() };
-        NoVerdict { error: to_error(why), known }
-    })?;
+    let run = |cfg: &str| {
+        // The size of a user's model is unknown, so it gets the JVM options for a large one.
+        let is_large = true;
+        let (report, output) = run_once(module, cfg, None, settings, is_large)?;
+        let report = report.map_err(|why| {
+            let known = Partial { printed: output::printed(&output), ..Partial::default() };
+            NoVerdict { error: to_error(why), known }
+        })?;
+        Ok::<_, Box<NoVerdict>>((report, output::checks_liveness(&output)))
+    };
 
-    // TLC says nothing of these gaps. If the built-in engine cannot read the spec, its words must do.
     let model = translate(&module.tla, &module.cfg, Purpose::Model);
+    let mut cfg = module.cfg_text()?;
+    // The translation drops a useless view.
+    if model.as_ref().is_ok_and(|model| model.view.is_none()) {
+        cfg = cfg::without_section(&cfg, "VIEW");
+    }
+    let (mut report, checks_liveness) = run(&cfg)?;
+    if report.outcome.verdict == Verdict::Holds
+        && let Ok(model) = &model
+        && let Some(why) = doubts::asymmetry(module, model, settings)
+    {
+        (report, _) = run(&cfg::without_section(&cfg, "SYMMETRY"))?;
+        report.warnings.push(without_symmetry(&why));
+    }
+    if report.outcome.verdict == Verdict::Holds && checks_liveness && report.gap.is_none() {
+        report.gap = doubts::vacuity(module, &cfg, report.outcome.distinct, settings)?;
+    }
+
+    // TLC says nothing of a random draw. If the built-in engine cannot read the spec, its words must do.
     let draws = match &model {
         Ok(model) => model.draws_at.is_some(),
         Err(_) => module.mentions(&["RandomElement", "RandomSubset", "RandomSetOfSubsets"]),
@@ -123,25 +147,43 @@ pub(crate) fn is_installed() -> bool {
 
 /// Returns the report with all that TLC printed. The inner error is TLC's own message, and the outer one
 /// means that TLC could not run, or that its result does not count.
+///
+/// With `extension`, TLC checks a module that adds these definitions to the user's.
 fn run_once(
     module: &Module,
+    cfg: &str,
+    extension: Option<&str>,
     Settings { checks_deadlock, deadline }: Settings,
     is_large: bool,
 ) -> Result<(Result<Report, String>, String), TlaError> {
     let class_path = class_path()?;
-    let cfg = module.cfg_text()?;
     let folder = folder_of(&module.tla);
     let temporary = temporary_folder("synod-tlc-")?;
     let scratch = temporary.path();
     let cfg_copy = scratch.join(module.cfg.file_name().unwrap_or_default()).with_extension("cfg");
-    fs::write(&cfg_copy, cfg::without_deadlock_setting(&cfg))
-        .map_err(|source| TlaError::Files { path: scratch.to_owned(), source })?;
+    let write = |file: &Path, text: String| {
+        fs::write(file, text).map_err(|source| TlaError::Files { path: scratch.to_owned(), source })
+    };
+    write(&cfg_copy, cfg::without_deadlock_setting(cfg))?;
+
     let mut command = Command::new("java");
+    let mut root = module.tla.file_name().unwrap_or_default();
+    command.current_dir(folder);
+    if let Some(definitions) = extension {
+        let name = module.tla.file_stem().unwrap_or_default().to_string_lossy();
+        root = "SynodExtension.tla".as_ref();
+        write(
+            &scratch.join(root),
+            format!("---- MODULE SynodExtension ----\nEXTENDS {name}\n{definitions}\n====\n"),
+        )?;
+        let library = std::path::absolute(folder).unwrap_or(folder.into());
+        command.arg(path_option("-DTLA-Library=", &library)).current_dir(scratch);
+    }
     command
         .args(jvm_options(is_large))
         // TLC unpacks the standard modules into its temporary folder, and deletes them at its end. In a
         // shared folder, another TLC may still be reading them.
-        .arg(temp_folder_option(scratch))
+        .arg(path_option("-Djava.io.tmpdir=", scratch))
         .arg("-cp")
         .arg(class_path)
         // One worker searches strictly breadth first, so that counterexamples are shortest. With `-tool`, TLC
@@ -153,8 +195,7 @@ fn run_once(
         .arg(scratch)
         .arg("-config")
         .arg(&cfg_copy)
-        .args(module.tla.file_name())
-        .current_dir(folder);
+        .arg(root);
     let (output, is_finished) = output_until(command, deadline, scratch)
         .map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
 
@@ -170,7 +211,7 @@ fn run_once(
     }
 
     // TLC describes a violated property, but the report needs its name in the cfg.
-    let report = read(&text, &|reported| property::name_of(reported, &cfg, folder));
+    let report = read(&text, &|reported| property::name_of(reported, cfg, folder));
     match &report {
         // TLC printed no message at all, so Java could not start it.
         Err(why) if why.is_empty() => {
@@ -181,7 +222,7 @@ fn run_once(
         Ok(Report { outcome, repeats_from, .. })
             if (outcome.verdict == Verdict::Holds || repeats_from.is_some())
                 && output::checks_liveness(&text)
-                && cfg::has_section(&cfg, &["SYMMETRY", "VIEW"]) =>
+                && cfg::has_section(cfg, &["SYMMETRY", "VIEW"]) =>
         {
             let why = "TLC uses a SYMMETRY or a VIEW for liveness too, which can hide or invent a violation; \
                 check liveness with a cfg that has neither";
@@ -222,8 +263,8 @@ fn class_path() -> Result<OsString, TlaError> {
         .map_err(|error| TlaError::NoTlc { why: format!("{JAR_VARIABLE}: {error}") })
 }
 
-fn temp_folder_option(folder: &Path) -> OsString {
-    let mut option = OsString::from("-Djava.io.tmpdir=");
+fn path_option(name: &str, folder: &Path) -> OsString {
+    let mut option = OsString::from(name);
     option.push(folder);
     option
 }

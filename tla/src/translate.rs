@@ -112,6 +112,8 @@ pub(crate) struct Spec {
     pub(crate) next: Option<Expr>,
     /// `WF` and `SF` conditions, which `\A` and `/\` may combine.
     pub(crate) fairness: Vec<Expr>,
+    /// The other conjuncts about liveness, such as a disjunction of two `WF`. Each of `liveness` assumes them.
+    pub(crate) premises: Vec<Expr>,
     pub(crate) invariants: NamedFormulas,
     pub(crate) initial_properties: NamedFormulas,
     pub(crate) action_properties: NamedFormulas,

@@ -202,7 +202,7 @@ const SUCCESS: &str = "say 2193 'No error'; say 2199 '9 states generated, 28669 
 #[cfg(unix)]
 #[test]
 fn the_success_of_tlc_counts_only_after_a_whole_and_sound_search() {
-    let dir = model("spec-tlc", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known VIEW Known");
+    let dir = model("spec-tlc", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known VIEW x");
     // 2185 starts the search, and 2212 the check of liveness.
     for (messages, code) in
         [(SUCCESS.into(), 0), (SUCCESS.replace(" 0 ", " 1 "), 3), (format!("say 2212 ''; {SUCCESS}"), 3)]
@@ -212,6 +212,30 @@ fn the_success_of_tlc_counts_only_after_a_whole_and_sound_search() {
             json_of(&with_fake_java(&dir, "spec M.tla --engine tlc --json", &script).output());
         assert_eq!(document["exit"], code, "{document}");
         assert!(messages.contains("2212") || document["printed"] == json!(["12345"]), "{document}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn tlc_runs_again_without_a_false_symmetry_and_to_find_a_fair_behaviour() {
+    let body = r"EXTENDS TLC  CONSTANT N  VARIABLE x  Init == x \in N  Next == x' = x
+Alike == Permutations(N)  First == x = CHOOSE n \in N : TRUE  Ends == <>FALSE";
+    // This TLC checks liveness if it is asked to, and finds a deadlock in a cfg with none of these words.
+    let script = format!(
+        "while [ $1 != -config ]; do shift; done; grep -q PROPERTY $2 && say 2212 ''
+        if grep -Eq 'SYMMETRY|VIEW|PROPERTY' $2; then {SUCCESS}; else say 2114 ''; fi"
+    );
+    for (sections, code) in
+        [("SYMMETRY Alike", 0), ("SYMMETRY Alike INVARIANT First", 1), ("VIEW N", 1), ("PROPERTY Ends", 3)]
+    {
+        let dir = model(
+            "spec-doubts",
+            &[("M", body)],
+            &format!("INIT Init NEXT Next CONSTANT N = {{a, b}} {sections}"),
+        );
+        let document: Json =
+            json_of(&with_fake_java(&dir, "spec M.tla --engine tlc --json", &script).output());
+        assert_eq!(document["exit"], code, "{sections}: {document}");
     }
 }
 

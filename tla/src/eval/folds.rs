@@ -85,6 +85,7 @@ impl OrderedUse {
         m: &mut Machine,
         ignores_order: impl FnOnce(&mut Machine) -> bool,
     ) -> EvalResult<Elements> {
+        m.note_order(set, |_| false);
         let sorted = m.order.sorted(set);
         let is_known = sorted.is_some() && self.host.is_none();
         if !is_known && !ignores_order(m) {

@@ -285,6 +285,7 @@ impl Compiler {
                     }
                 }
             };
+            m.note_order(&set, |m| matches!(set.filtered(slot, &search.body, m).as_deref(), Ok([_])));
             chosen.map_or_else(|| fail(at.invalid(NO_CHOICE)), Ok)
         })
     }

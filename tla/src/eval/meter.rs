@@ -6,7 +6,7 @@
 use std::{
     sync::{
         Arc, Mutex, PoisonError,
-        atomic::{AtomicUsize, Ordering::Relaxed},
+        atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed},
     },
     time::{Duration, Instant},
 };
@@ -75,6 +75,8 @@ pub(crate) struct Budget {
     pub(crate) limits: Limits,
     /// The bytes of the states so far.
     pub(crate) used_bytes: AtomicUsize,
+    /// Whether a result may have depended on the order of model values, which can break a `SYMMETRY`.
+    pub(crate) has_used_order: AtomicBool,
     began: Instant,
     status: Mutex<Status>,
 }
@@ -90,7 +92,13 @@ impl Budget {
     pub(crate) fn new(limits: Limits) -> Arc<Budget> {
         let next_line = limits.progress.as_ref().map_or(Duration::MAX, |(after, ..)| *after);
         let status = Mutex::new(Status { next_line, states: 0, unexplored: Some(0) });
-        Arc::new(Budget { limits, used_bytes: AtomicUsize::new(0), began: Instant::now(), status })
+        Arc::new(Budget {
+            limits,
+            used_bytes: AtomicUsize::new(0),
+            has_used_order: false.into(),
+            began: Instant::now(),
+            status,
+        })
     }
 
     pub(crate) fn set_progress(&self, states: usize, unexplored: Option<usize>) {

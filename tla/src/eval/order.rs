@@ -10,6 +10,7 @@
 use std::{
     cell::{Cell, RefCell},
     iter,
+    sync::atomic::Ordering::Relaxed,
 };
 
 use super::{
@@ -156,6 +157,7 @@ pub(super) struct Order {
     ranks: Ranks,
     /// Whether values of different types may meet, so that each comparison has to be checked.
     pub(super) mixes_types: bool,
+    has_symmetry: bool,
     /// The hashes of pairs that TLC can compare.
     comparable_pairs: Vec<Cell<u64>>,
     sorted_sets: RefCell<Vec<Option<SortedSet>>>,
@@ -166,6 +168,7 @@ impl Order {
         Order {
             ranks: model.ranks.clone(),
             mixes_types: model.mixes_types,
+            has_symmetry: model.symmetry.is_some(),
             comparable_pairs: vec![Cell::new(0); if model.mixes_types { PAIR_CACHE_SLOTS } else { 0 }],
             sorted_sets: vec![None; SET_CACHE_SLOTS].into(),
         }
@@ -293,7 +296,26 @@ impl Order {
     }
 }
 
+fn has_model_value(value: &Value) -> bool {
+    match value.view() {
+        View::Model(_) => true,
+        View::Function(keys, _) if has_model_value(keys) => true,
+        _ => value.items().iter().any(has_model_value),
+    }
+}
+
 impl Machine {
+    /// Notes that a result depends on the order of this set, unless no permutation can change that.
+    pub(super) fn note_order(&mut self, set: &Elements, ignores_order: impl FnOnce(&mut Machine) -> bool) {
+        if self.order.has_symmetry
+            && !self.meter.budget.has_used_order.load(Relaxed)
+            && matches!(set, Elements::Explicit(all) if set.len() > 1 && has_model_value(all))
+            && !ignores_order(self)
+        {
+            self.meter.budget.has_used_order.store(true, Relaxed);
+        }
+    }
+
     /// Finds the first of some values in TLC's order, as far as that is known.
     pub(crate) fn position_of_least(&self, values: &[Value]) -> usize {
         (0..values.len()).min_by_key(|index| SortKey::of(&values[*index], &self.order.ranks)).unwrap_or(0)

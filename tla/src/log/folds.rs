@@ -210,7 +210,7 @@ pub(super) fn descendants<'a>(root: &'a Expr, skipped: Option<&Name>) -> Vec<&'a
 }
 
 #[rustfmt::skip]
-pub(super) fn children(expr: &Expr) -> Vec<&Expr> {
+pub(crate) fn children(expr: &Expr) -> Vec<&Expr> {
     use Expr::*;
     match expr {
         Lit(_) | Var(_) | Prime(_) | Fail(_) => Vec::new(),

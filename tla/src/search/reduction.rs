@@ -8,21 +8,32 @@
 //! a plain row      [variables…]               the variables are the key
 //! a row with key   [variables…, level, key…]  the key is the canonical state, or the number of its view
 //! ```
-use std::collections::BTreeSet;
+use std::{
+    collections::BTreeSet,
+    ops::Range,
+    sync::{Arc, atomic::Ordering::Relaxed},
+};
 
 use super::{
-    SharedSearch,
+    MAX_BATCH, Search, SharedSearch,
     symmetry::Group,
     worker::{Cause, Worker, first_false},
 };
 use crate::{
     eval::{Budget, EvalResult, Evaluator, Limits, Stop},
+    expr::{Expr, Literal},
+    log::children,
     translate::TranslatedModel,
     value::mix,
 };
 
-/// The number of pairs of a state and a permutation at which the spec is tested for symmetry.
-const SAMPLES: u64 = 2_000;
+/// A symmetry without a proof is tested on each state: with all permutations if that makes at most
+/// `MAX_PAIRS` pairs, and otherwise with `MIN_IMAGES` or more. Three model values have five.
+const MAX_PAIRS: usize = 200_000;
+const MIN_IMAGES: usize = 5;
+
+/// Each canonical successor of a state, with the values of the checks on the step to it.
+type Steps = BTreeSet<(Vec<u32>, Vec<Option<bool>>)>;
 
 /// Evaluates the `SYMMETRY`. The search is sound without one, so an error becomes a warning.
 pub(super) fn group_of(model: &TranslatedModel, memory: usize) -> Result<Option<Group>, String> {
@@ -36,6 +47,59 @@ pub(super) fn group_of(model: &TranslatedModel, memory: usize) -> Result<Option<
         };
         format!("SYMMETRY {name} is ignored: {why}")
     })
+}
+
+/// Returns whether the text of a formula can tell permuted model values apart. The initial predicate may,
+/// since the states of a class still have the same futures.
+fn singles_out_a_member(model: &TranslatedModel, group: &Group) -> bool {
+    let spec = &model.spec;
+    let checks = [&spec.invariants, &spec.action_properties, &model.constraints, &model.action_constraints];
+    let mut to_visit: Vec<_> = checks.into_iter().flatten().map(|(_, it)| it).chain(&spec.next).collect();
+    let mut shared = BTreeSet::new();
+    let mut literals = BTreeSet::new();
+    while let Some(expr) = to_visit.pop() {
+        match expr {
+            Expr::ToString(_) => return true,
+            Expr::Shared(_, inner) if !shared.insert(Arc::as_ptr(inner)) => {}
+            _ if let Some(literal) = as_literal(expr) => drop(literals.insert(literal)),
+            _ => to_visit.extend(children(expr)),
+        }
+    }
+    !literals.iter().all(|literal| group.preserves(literal))
+}
+
+/// A set such as `{{a, b}, {a, c}, {b, c}}` is symmetric only as a whole.
+fn as_literal(expr: &Expr) -> Option<Literal> {
+    match expr.unshared() {
+        Expr::Lit(literal) => Some(literal.clone()),
+        Expr::SetEnum(all) => all.iter().map(as_literal).collect::<Option<_>>().map(Literal::Set),
+        _ => None,
+    }
+}
+
+impl Search<'_, '_> {
+    /// Names a formula that treats the states of a class differently. Only a constant, a `ToString` or the
+    /// order of a set can do that, so without these the symmetry is proved.
+    pub(super) fn find_asymmetry(&mut self) -> EvalResult<Option<String>> {
+        let SharedSearch { model, group, budget, .. } = self.shared;
+        let (Some((name, _)), Some(group)) = (&model.symmetry, group) else { return Ok(None) };
+        if !budget.has_used_order.load(Relaxed) && !singles_out_a_member(model, group) {
+            return Ok(None);
+        }
+
+        let states = self.parents.len();
+        let images = (MAX_PAIRS / states.max(1)).max(MIN_IMAGES);
+        for start in (0..states).step_by(MAX_BATCH) {
+            let batch = start..states.min(start + MAX_BATCH);
+            let test = move |worker: &mut Worker<'_>, chunk| worker.test_symmetry(chunk, images);
+            for found in self.pool.map(batch, test, |found| !matches!(found, Ok(None))) {
+                if let Some(what) = found? {
+                    return Ok(Some(format!("{what} is not symmetric under {name}")));
+                }
+            }
+        }
+        Ok(None)
+    }
 }
 
 impl SharedSearch<'_> {
@@ -83,29 +147,35 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Names a formula if a sample of the states shows that it treats symmetric states differently.
-    /// TLC just trusts the cfg.
-    pub(super) fn find_asymmetry(&mut self) -> Option<String> {
-        let (name, _) = self.shared.model.symmetry.as_ref()?;
-        let others = self.symmetry.as_ref()?.permutations() - 1;
+    /// Names a formula that tells one of these states from one of at most this many images.
+    fn test_symmetry(&mut self, numbers: Range<usize>, images: usize) -> EvalResult<Option<String>> {
+        let others = self.symmetry.as_ref().map_or(0, |it| it.permutations() - 1);
         let states = self.shared.states();
-        let pairs = (states.len() * others) as u64;
-        for sample in 0..SAMPLES.min(pairs) {
-            let pair = if pairs <= SAMPLES { sample } else { mix(mix(0, sample), 0) % pairs } as usize;
-            let what = match self.difference_from_image(states.get(pair / others), 1 + pair % others) {
-                Ok(None) => continue,
-                Ok(Some(what)) => what,
-                Err(stop) if matches!(*stop, Stop::Limit(_)) => return None,
-                // The search has evaluated the state itself without an error.
-                Err(_) => "an action".into(),
-            };
-            return Some(format!("{what} is not symmetric under {name}"));
+        for number in numbers {
+            let row = states.get(number);
+            self.evaluator.machine.level = self.shared.level_of(row);
+            let steps = self.canonical_steps(self.shared.variables_of(row))?;
+            for index in 0..images.min(others) {
+                let random = mix(mix(mix(0, number as u64), index as u64), 0) as usize;
+                let permutation = 1 + if others <= images { index } else { random % others };
+                match self.difference_from_image(row, &steps, permutation) {
+                    Ok(None) => {}
+                    // The state itself was evaluated without an error.
+                    Err(stop) if !matches!(*stop, Stop::Limit(_)) => return Ok(Some("an action".into())),
+                    found => return found,
+                }
+            }
         }
-        None
+        Ok(None)
     }
 
     /// Names a formula that tells a state from its image.
-    fn difference_from_image(&mut self, row: &[u32], permutation: usize) -> EvalResult<Option<String>> {
+    fn difference_from_image(
+        &mut self,
+        row: &[u32],
+        steps: &Steps,
+        permutation: usize,
+    ) -> EvalResult<Option<String>> {
         let state = self.shared.variables_of(row);
         let mut image = state.to_vec();
         self.symmetry.as_mut().expect("the caller has checked it").permute(
@@ -114,8 +184,11 @@ impl Worker<'_> {
             &mut self.codec,
         )?;
 
+        if image == state {
+            return Ok(None);
+        }
+
         let machine = &mut self.evaluator.machine;
-        machine.level = self.shared.level_of(row);
         machine.load(&self.codec.decode_row(&image));
         for checks in [&self.formulas.constraints, &self.formulas.invariants] {
             match first_false(checks, machine) {
@@ -126,19 +199,24 @@ impl Worker<'_> {
             }
         }
 
-        let differs = self.canonical_steps(state)? != self.canonical_steps(&image)?;
+        let differs = *steps != self.canonical_steps(&image)?;
         Ok(differs.then(|| "an action or an action property".into()))
     }
 
-    /// Returns each canonical successor of a state, with the value of each action constraint and action
-    /// property on the step to it.
-    fn canonical_steps(&mut self, state: &[u32]) -> EvalResult<BTreeSet<(Vec<u32>, Vec<bool>)>> {
+    fn canonical_steps(&mut self, state: &[u32]) -> EvalResult<Steps> {
         let Worker { evaluator, formulas, codec, symmetry, .. } = self;
         let mut all = BTreeSet::new();
         for successor in evaluator.states(&formulas.next, Some(&codec.decode_row(state)))? {
             evaluator.machine.load_next(Some(&successor));
-            let checks = formulas.action_constraints.iter().chain(&formulas.action_properties);
-            let values = checks.map(|(_, check)| check(&mut evaluator.machine)).collect::<EvalResult<_>>()?;
+            let machine = &mut evaluator.machine;
+            let mut values = Vec::new();
+            for (_, check) in formulas.action_constraints.iter().chain(&formulas.action_properties) {
+                match check(machine) {
+                    Err(stop) if matches!(*stop, Stop::Limit(_)) => return Err(stop),
+                    // The search skips an action constraint after a false one, so an error may be new here.
+                    value => values.push(value.ok()),
+                }
+            }
 
             let mut row = codec.encode_row(&successor)?;
             symmetry.as_mut().expect("the caller has checked it").canonicalise(&mut row, codec, None)?;

@@ -12,6 +12,7 @@ use hashbrown::HashTable;
 
 use crate::{
     eval::{EvalResult, Machine, invalid},
+    expr::Literal,
     store::Codec,
     value::{Value, View, mix},
 };
@@ -71,6 +72,21 @@ impl Group {
         };
         let permutations = generated_group(members.len(), functions.items().iter().map(as_permutation))?;
         Ok(Group { members: members.iter().map(Value::to_string).collect(), permutations })
+    }
+
+    /// Returns whether each permutation maps this constant to itself.
+    pub(super) fn preserves(&self, literal: &Literal) -> bool {
+        self.permutations.iter().all(|permutation| self.image(literal, permutation) == *literal)
+    }
+
+    fn image(&self, literal: &Literal, permutation: &Permutation) -> Literal {
+        match literal {
+            Literal::Model(name) if let Some(member) = self.members.iter().position(|it| **it == **name) => {
+                Literal::Model(self.members[permutation[member]].as_str().into())
+            }
+            Literal::Set(all) => Literal::Set(all.iter().map(|it| self.image(it, permutation)).collect()),
+            _ => literal.clone(),
+        }
     }
 }
 

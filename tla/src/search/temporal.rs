@@ -101,9 +101,10 @@ impl<'a> Search<'_, 'a> {
             self.shared.budget.used_bytes.fetch_sub(freed_bytes, Relaxed);
         }
 
-        if violated.is_empty() && self.shared.model.has_constraints() {
-            // Every fair behaviour is a counterexample to FALSE.
-            let falsity = Formula::Or(Vec::new());
+        if violated.is_empty() {
+            // Every behaviour of the spec is a counterexample to the negation of its premises.
+            let (premises, _) = self.tabulate(&spec.premises, &graph, &mut tables)?;
+            let falsity = Formula::Not(Box::new(premises));
             let machine = &mut self.pool.local_worker.evaluator.machine;
             self.has_fair_behaviour =
                 liveness::counterexample(&graph, &tables, &fairness, &falsity, machine)?.is_some();

@@ -10,7 +10,7 @@ use super::{
     lower::{Context, Level, Lowering, Role},
     scope::{Meaning, SymbolTable},
     syntax::{Form, Module, Node, UnitKind},
-    temporal::{Remainder, add_property, is_temporal, split_specification, variables_in},
+    temporal::{add_property, is_temporal, split_specification, variables_in},
     types::Type,
 };
 use crate::expr::{Expr, Name};
@@ -68,13 +68,15 @@ fn translate_once(
             .push((node.at.clone(), lowering.formula_up_to(Level::Constant, node, context.within(scope))?));
     }
 
-    let mut remainder = Remainder::default();
+    let mut subscript = None;
     lowering.has_unseeded_draw = false;
     match (&config.specification, &config.init, &config.next) {
         (Some(node), None, None) => {
             let formula = lowering.formula(node, context.with(Role::Init))?;
-            remainder = split_specification(&mut model.spec, formula)
-                .ok_or_else(|| node.at.unsupported(UNSUPPORTED_SPECIFICATION))?;
+            subscript = Some(
+                split_specification(&mut model.spec, formula)
+                    .ok_or_else(|| node.at.unsupported(UNSUPPORTED_SPECIFICATION))?,
+            );
         }
         (None, Some(init), Some(next)) => {
             model.spec.init = Some(lowering.formula_up_to(Level::State, init, context.with(Role::Init))?);
@@ -125,6 +127,12 @@ fn translate_once(
     model.variables_in_tlc_order = lowering.names.variables_in_tlc_order(scope);
     model.symmetry = lowering.reduction(config.symmetry.as_ref(), Level::Constant, context)?;
     model.view = lowering.reduction(config.view.as_ref(), Level::State, context)?;
+    if let (Some(node), None) = (&config.view, &model.view) {
+        model.warnings.push(format!(
+            "VIEW {} is ignored: it is a constant or a Boolean, and not a part of the state such as <<x, y>>",
+            name_of(node)
+        ));
+    }
     if let Some(node) = &config.alias {
         lowering.names.find(&node.at, scope, name_of(node))?;
         model.notes.push("ALIAS is ignored: a counterexample shows the variables".into());
@@ -140,7 +148,7 @@ fn translate_once(
                 name_of(node)
             ));
         }
-        add_property(&mut model.spec, &name_of(node).into(), formula, &remainder.premises)
+        add_property(&mut model.spec, &name_of(node).into(), formula)
             .ok_or_else(|| node.at.unsupported(format!("the shape of the property {}", name_of(node))))?;
     }
     if let Some(at) = &lowering.draws_at
@@ -150,7 +158,7 @@ fn translate_once(
         return Err(at.unsupported("liveness with a RandomElement outside a constant definition"));
     }
     if purpose.is_model_check() {
-        lowering.warn_of_missing_variables(remainder.subscript, context);
+        lowering.warn_of_missing_variables(subscript, context);
     }
 
     // Trace validation asks for further definitions by name. Each is expanded like a call without arguments.
@@ -226,7 +234,6 @@ impl<'a> Lowering<'a> {
                 if level == Level::State
                     && (term.level == Level::Constant || self.types.is(term.ty, Type::BOOLEAN)) =>
             {
-                self.warnings.insert(format!("VIEW {name} is ignored: it is a constant or a Boolean, and not a part of the state such as <<x, y>>"));
                 return Ok(None);
             }
             Ok(term) if term.level <= level => term.expr,

@@ -8,18 +8,10 @@ use super::{
 };
 use crate::expr::{Expr, Name};
 
-/// The parts of a SPECIFICATION that the search does not need.
-#[derive(Default)]
-pub(super) struct Remainder {
-    /// The `vars` of `[][Next]_vars`.
-    pub(super) subscript: Option<Expr>,
-    /// The conjuncts about liveness that are no plain `WF` or `SF`, such as a disjunction of two.
-    pub(super) premises: Vec<Expr>,
-}
-
-/// Splits a SPECIFICATION into its parts. Returns `None` if its shape is not supported.
-pub(super) fn split_specification(spec: &mut Spec, formula: Expr) -> Option<Remainder> {
-    let mut remainder = Remainder::default();
+/// Splits a SPECIFICATION into its parts, and returns the `vars` of `[][Next]_vars`. Returns `None` if its
+/// shape is not supported.
+pub(super) fn split_specification(spec: &mut Spec, formula: Expr) -> Option<Expr> {
+    let mut vars = None;
     let mut init = Vec::new();
     for part in conjuncts(formula) {
         match part {
@@ -27,20 +19,20 @@ pub(super) fn split_specification(spec: &mut Spec, formula: Expr) -> Option<Rema
             Expr::BoxAction(parts) if spec.next.is_none() => {
                 let [next, subscript, _] = *parts;
                 spec.next = Some(next);
-                remainder.subscript = Some(subscript);
+                vars = Some(subscript);
             }
             _ if is_fairness(&part) => spec.fairness.push(part),
-            _ if is_liveness(&part) && excludes_no_prefix(&part) => remainder.premises.push(part),
+            _ if is_liveness(&part) && excludes_no_prefix(&part) => spec.premises.push(part),
             _ => return None,
         }
     }
     spec.init = Some(and(init));
-    spec.next.is_some().then_some(remainder)
+    vars
 }
 
 /// Sorts the conjuncts of a property as TLC does. Only those that are not safety properties need the whole
 /// graph, and hold under the specification's `premises`. Returns `None` if a shape is not supported.
-pub(super) fn add_property(spec: &mut Spec, name: &Arc<str>, formula: Expr, premises: &[Expr]) -> Option<()> {
+pub(super) fn add_property(spec: &mut Spec, name: &Arc<str>, formula: Expr) -> Option<()> {
     for part in conjuncts(formula) {
         let name = name.clone();
         if !is_temporal(&part) {
@@ -51,10 +43,10 @@ pub(super) fn add_property(spec: &mut Spec, name: &Arc<str>, formula: Expr, prem
             spec.action_properties.push((name, part));
         } else if !is_liveness(&part) {
             return None;
-        } else if premises.is_empty() {
+        } else if spec.premises.is_empty() {
             spec.liveness.push((name, part));
         } else {
-            spec.liveness.push((name, binary_op(Expr::Implies, and(premises.to_vec()), part)));
+            spec.liveness.push((name, binary_op(Expr::Implies, and(spec.premises.clone()), part)));
         }
     }
     Some(())

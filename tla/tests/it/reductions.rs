@@ -85,6 +85,19 @@ Next == p' = p /\ n' = IF p = CHOOSE q \in Player : TRUE THEN n ELSE n + 1  Alik
 }
 
 #[test]
+fn a_symmetry_that_fails_in_one_state_of_thousands_is_dropped() {
+    for second in ["Second", r"CHOOSE r \in Player : r # CHOOSE q \in Player : TRUE", "SetToSeq(Player)[2]"] {
+        let body = format!(
+            r"EXTENDS Naturals, Sequences, SequencesExt, TLC  CONSTANTS Player, Second  VARIABLES p, n
+Init == p \in Player /\ n \in 1..5000  Next == UNCHANGED <<p, n>>  Alike == Permutations(Player)
+Inv == n = 4321 => p # {second}"
+        );
+        let cfg = "INIT Init NEXT Next CONSTANTS Player = {a, b, c} Second = b SYMMETRY Alike INVARIANT Inv";
+        assert_eq!(verdict_text(&check_modules(&[("M", &body)], cfg).expect(second)), "Inv");
+    }
+}
+
+#[test]
 fn a_view_that_is_a_constant_or_a_predicate_is_ignored() {
     for view in ["VIEW Words", "VIEW Favours"] {
         let report = report(view);

@@ -91,12 +91,15 @@ fn an_action_of_an_instance_is_told_from_its_namesakes() {
 #[test]
 fn a_check_with_a_gap_is_inconclusive() {
     let body = r"EXTENDS Naturals, TLC  VARIABLE x  Init == x = 0  Next == x' = 1 - x  Zero == x = 0  Never == x \in {}
-Draw == x' = RandomElement(0..9)  Fair == Init /\ [][Next]_x /\ WF_x(Next)  Ends == <>(x = 2)";
+Draw == x' = RandomElement(0..9)  Fair == Init /\ [][Next]_x /\ WF_x(Next)  Ends == <>(x = 2)
+Absurd == Fair /\ WF_x(x' = 9)  Hopes == Fair /\ <>(x = 9)";
     for (cfg, why) in [
         ("INIT Init NEXT Next CHECK_DEADLOCK FALSE", "nothing was checked"),
         ("INIT Never NEXT Next", "no state satisfies"),
         ("INIT Init NEXT Draw", "only one random draw"),
         ("SPECIFICATION Fair CONSTRAINT Zero PROPERTY Ends", "no fair behaviour stays within"),
+        ("SPECIFICATION Absurd PROPERTY Ends", "the spec has no fair behaviour"),
+        ("SPECIFICATION Hopes PROPERTY Ends", "the spec has no fair behaviour"),
     ] {
         assert!(gap(body, cfg).starts_with(why), "{cfg}");
     }
