@@ -161,7 +161,7 @@ fn tied_times_leave_the_levels_with_real_time_undecided() {
     let dir = folder("transactions-tied");
     for (count, end, code) in [(20, 7, 3), (20, 9, 3), (19, 7, 0)] {
         let line = |n| json!({"client": n, "call": 7, "return": end, "txn": [["r", n, []]], "ok": true});
-        write_file(&dir, "tied", &(0..count).map(|n| format!("{}\n", line(n))).collect::<String>());
+        write_file(&dir, "tied", (0..count).map(|n| format!("{}\n", line(n))).collect::<String>());
         let output = crate::synod(&dir, "lin tied");
         assert_eq!(output.status.code(), Some(code));
         let text = String::from_utf8_lossy(&output.stdout);
