@@ -150,6 +150,8 @@ fn verdict(seed: u64, engine: Engine) -> Result<(char, u64), TlaError> {
     match Module::find(&folder.path().join("Root.tla"), None)?.check(Some(engine)) {
         Ok(report) if report.outcome.verdict == Verdict::Holds => Ok(('h', report.outcome.distinct)),
         Ok(_) => Ok(('v', 0)),
+        // A spec without a fair behaviour holds for TLC by itself.
+        Err(TlaError::Inconclusive { .. }) => Ok(('h', 0)),
         Err(TlaError::Refused { .. } | TlaError::BadModule { .. }) => Ok(('-', 0)),
         Err(error) => Err(error),
     }

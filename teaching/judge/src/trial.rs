@@ -296,7 +296,8 @@ fn is_exhausted<A: Simulated>(scope: Scope<A::Node>) -> Result<bool, Story> {
     let limits = Limits { states: Some(MAX_STATES), ..Limits::default() };
     let has_clocks = A::Node::clock_bound(&scope.config).is_some();
     let explored = explore_with_invariants::<A>(scope, limits).map_err(|error| error.to_string())?;
-    let Some(found) = explored.found else { return Ok(explored.is_conclusive()) };
+    // A part may have a scope in which no call is answered, since other parts judge the answers.
+    let Some(found) = explored.found else { return Ok(explored.is_exhausted) };
 
     // A diagram comes from a replay, whose clocks differ from those of the search. If the replay violates
     // nothing, its diagram shows timestamps and answers that contradict the violation.
