@@ -8,6 +8,7 @@
 //! A request addresses a key by its text, its *name*, or *by number*. The store maps each name to a number.
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
+use synod_runtime_log::codec;
 use tonic::Status;
 
 use crate::error_reason::Reason;
@@ -62,7 +63,7 @@ impl<'a> Request<'a> {
 }
 
 /// The writes by number that can grow the store.
-#[derive(Deserialize)]
+#[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum WriteByNumber {
     Put {
@@ -110,7 +111,9 @@ impl WriteByNumber {
 /// store cannot always enforce them on writes by number, because old logs must replay unchanged. A key from
 /// 2⁶³ on is a hash, and has no such form.
 pub(crate) fn rewrite_by_name(json: &str) -> Option<String> {
-    serde_json::from_str::<WriteByNumber>(json).ok()?.into_named().map(|named| named.to_string())
+    // A write with an unknown field stays as it is, and the node refuses it.
+    let write: WriteByNumber = codec::from_text_strictly(json).ok()?;
+    write.into_named().map(|named| named.to_string())
 }
 
 /// Says whether a request is a write that may grow the store, however it is wrapped.
