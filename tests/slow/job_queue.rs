@@ -6,7 +6,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use synod_lab::{
-    ClientCall, DataType, Draws, Fault, Invariants, Op, Operation, Promise, Simulated, Tolerance,
+    ClientCall, DataType, Draws, Invariants, Op, Operation, Promise, Simulated, Tolerance,
     protocol::{Algorithm, ClientId, NodeId, StateMachine},
 };
 use synod_raft::{Denial, Request, Response, Server, Settings, Watch};
@@ -72,14 +72,6 @@ impl Algorithm for JobQueue {
 }
 
 impl Simulated for JobQueue {
-    /// These include wiped disks. The simulator wipes one only when `is_whole` says that all other servers
-    /// have joined.
-    const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
-
-    fn has_rejoined(server: &Self::Node) -> bool {
-        server.has_joined()
-    }
-
     /// A majority of the servers may lack a majority of the voters, so all are healed before calls have to
     /// succeed.
     fn tolerance(nodes: u32) -> Tolerance {
