@@ -27,9 +27,6 @@ use setup::{Checks, Setup};
 
 mod guided;
 
-/// A run whose history got no verdict ends the seed's untimed runs under this name, and leaves the seed undecided.
-pub(crate) const HISTORIES_ARE_DECIDED: &str = "Every history gets a verdict";
-
 /// Returns the violation of this seed's untimed runs, if any. The guided search calls `progress`, and stops
 /// if that returns `false`.
 #[inline(never)]
@@ -40,9 +37,6 @@ pub(crate) fn violation<A: Simulated>(config: &Config, progress: SearchProgress<
 /// Makes the untimed runs of this seed, and shrinks the violation that one ends in.
 pub(crate) fn shrunk_violation<A: Simulated>(config: &Config) -> Option<Found> {
     let (found, node_config) = first_failure::<A>(config, &mut |_| true)?;
-    if found.violation.property == HISTORIES_ARE_DECIDED {
-        return None;
-    }
     let byzantine_plan = &config.liars.plan;
     shrink::<A>(found, Some(config.seed), node_config, byzantine_plan, SHRINK_BUDGET)
 }

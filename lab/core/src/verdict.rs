@@ -38,6 +38,9 @@ pub const LIVENESS: &str = Violation::LIVENESS;
 /// earlier work.
 pub const TERMINATION: &str = Violation::TERMINATION;
 
+/// The property that a state machine violates if a read changes it, or independent commands do not commute.
+pub(crate) const BEHAVES_AS_DECLARED: &str = "Commands Behave As Declared";
+
 /// The property that an algorithm violates if one seed makes different runs.
 pub(crate) const DETERMINISM: &str = "Determinism";
 

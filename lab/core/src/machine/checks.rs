@@ -14,12 +14,11 @@ use synod_protocol::{
 };
 use synod_protocol_codec as codec;
 
-use crate::readable;
+use crate::{readable, verdict::BEHAVES_AS_DECLARED};
 
 /// The names of the three properties that are checked.
 const ENCODING: &str = "Values Survive Encoding";
 const RESTORE: &str = "Restore Undoes Snapshot";
-pub(crate) const BEHAVES_AS_DECLARED: &str = "Commands Behave As Declared";
 pub(super) const PROPERTIES: [&str; 3] = [ENCODING, RESTORE, BEHAVES_AS_DECLARED];
 
 /// Checks that copy the state are sampled: they run the first `SAMPLE_INTERVAL` times, and then once in every

@@ -11,10 +11,9 @@ use synod_simulator::{AVAILABILITY, Counts, Fault, STABLE_LEADER};
 use super::{Options, coverage::Coverage, goal_of_rule, tally::Tally, untimed::why_no_old_disk_boots};
 use crate::{
     load::SEARCH_PREFIX,
-    machine::checks::BEHAVES_AS_DECLARED,
     styles::count,
     subject::Subject,
-    verdict::{CONFIRMED_READS, faults, tolerance_allows_wipe},
+    verdict::{BEHAVES_AS_DECLARED, CONFIRMED_READS, faults, tolerance_allows_wipe},
 };
 
 /// These properties are about reads, which a correct workload need not have.

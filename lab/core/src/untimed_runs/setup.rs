@@ -8,7 +8,7 @@
 //! - sometimes a run with an old disk: a replaced disk that boots again.
 //!
 //! A `Setup` boots a cluster, lets one of the simulator's schedulers drive it, and checks the result.
-use synod_protocol::{NodeId, Nodes, Violation};
+use synod_protocol::{NodeId, Nodes};
 use synod_simulator::{
     Config, Draws, DynObserver, Fault, Tolerance,
     untimed::{
@@ -17,13 +17,13 @@ use synod_simulator::{
     },
 };
 
-use super::{FailingRun, HISTORIES_ARE_DECIDED};
+use super::FailingRun;
 use crate::{
     load::{Load, take_size},
     simulated::Simulated,
     verdict::{
-        CLIENTS, HistoryVerdict, UntimedChecker, algorithm_survives_wipe, history_verdict, is_about_time,
-        is_liveness_failure, tolerance_allows_wipe,
+        CLIENTS, UntimedChecker, algorithm_survives_wipe, is_about_time, is_liveness_failure,
+        tolerance_allows_wipe,
     },
 };
 
@@ -242,12 +242,8 @@ impl<A: Simulated> Setup<A> {
         checks: Checks,
     ) -> Option<FailingRun<A>> {
         let checker = &self.checker;
-        let check_history = |calls: &[_]| match history_verdict::<A>(calls) {
-            HistoryVerdict::Consistent => None,
-            HistoryVerdict::Undecided(why) => Some(Violation::new(HISTORIES_ARE_DECIDED, why)),
-            HistoryVerdict::Violated(violation) => Some(violation),
-        };
-        let safety_violation = cluster.violation().cloned().or_else(|| check_history(cluster.calls()));
+        // This returns a violated invariant, or else checks the clients' history.
+        let safety_violation = checker.end(cluster);
         let violation = safety_violation.or_else(|| {
             // With more Byzantine nodes than the algorithm tolerates, it need not make progress.
             if checks == Checks::Safety
@@ -261,7 +257,7 @@ impl<A: Simulated> Setup<A> {
                 later_violation.filter(|violation| self.checks_liveness || !is_liveness_failure(violation));
             // The responses of this phase may reveal an earlier loss of data, so the clients' history is
             // checked again.
-            let violation = later_violation.or_else(|| check_history(cluster.calls()))?;
+            let violation = later_violation.or_else(|| checker.verdict(cluster.calls()))?;
             // A replay repeats the fault-free phase by itself for a liveness violation. Any other violation
             // needs that phase's actions in its list.
             if !is_about_time(&violation) {
