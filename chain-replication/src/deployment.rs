@@ -45,6 +45,10 @@ impl<S: StateMachine> Replica for Chain<S> {
         Some(request)
     }
 
+    fn response_for(output: S::Output) -> S::Output {
+        output
+    }
+
     fn output_in(response: &S::Output) -> Option<&S::Output> {
         Some(response)
     }

@@ -19,6 +19,8 @@ pub trait Replica: Node {
     fn request_for(command: CommandOf<Self>) -> Self::Request;
     /// Returns the command in a request, if it has one.
     fn command_in(request: &Self::Request) -> Option<&CommandOf<Self>>;
+    /// Returns the response that carries an output.
+    fn response_for(output: OutputOf<Self>) -> Self::Response;
     /// Returns the output in a response, if it has one.
     fn output_in(response: &Self::Response) -> Option<&OutputOf<Self>>;
 }

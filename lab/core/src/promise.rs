@@ -45,6 +45,7 @@ pub struct Promise<N: Node> {
     /// The anomalies that are counted instead of failing the run.
     pub(crate) expected_anomalies: &'static [&'static str],
     pub(crate) large_values: Option<LargeValues<N>>,
+    pub(crate) record_executions: Option<crate::machine::executions::Record<N>>,
 }
 
 /// The checker of a promise.
@@ -191,7 +192,7 @@ impl<N: Node> Promise<N> {
     }
 
     const fn of(kind: Kind<N>) -> Self {
-        Promise { kind, expected_anomalies: &[], large_values: None }
+        Promise { kind, expected_anomalies: &[], large_values: None, record_executions: None }
     }
 
     /// Returns whether the call may change an object. Other promises do not tell reads from writes.

@@ -28,6 +28,7 @@ use crate::{
     node_knobs,
     step_log::{self, logged},
     subject::{Subject, TimedRun},
+    untimed_runs::HISTORIES_ARE_DECIDED,
 };
 
 pub mod coverage;
@@ -230,7 +231,13 @@ fn run_seed(
             logged(Some(seed), "untimed", || (subject.untimed_runs)(&config, progress))
         });
         let Ok(found) = searched else { return Ok(None) };
-        violation = found;
+        match found {
+            Some(found) if found.property == HISTORIES_ARE_DECIDED => {
+                why_undecided
+                    .get_or_insert(format!("an untimed run's history got no verdict: {}", found.message()));
+            }
+            found => violation = found,
+        }
     }
 
     if violation.is_none()

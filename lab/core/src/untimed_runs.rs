@@ -13,7 +13,7 @@ use std::cell::RefCell;
 use synod_protocol::{ConfigOf, Violation};
 use synod_simulator::{
     Config, Draws, Site,
-    untimed::{self, Judge as _, WalkSegment, Walker},
+    untimed::{self, WalkSegment, Walker},
 };
 
 use crate::{
@@ -27,6 +27,9 @@ use setup::{Checks, Setup};
 
 mod guided;
 
+/// A run whose history got no verdict ends the seed's untimed runs under this name, and leaves the seed undecided.
+pub(crate) const HISTORIES_ARE_DECIDED: &str = "Every history gets a verdict";
+
 /// Returns the violation of this seed's untimed runs, if any. The guided search calls `progress`, and stops
 /// if that returns `false`.
 #[inline(never)]
@@ -37,6 +40,9 @@ pub(crate) fn violation<A: Simulated>(config: &Config, progress: SearchProgress<
 /// Makes the untimed runs of this seed, and shrinks the violation that one ends in.
 pub(crate) fn shrunk_violation<A: Simulated>(config: &Config) -> Option<Found> {
     let (found, node_config) = first_failure::<A>(config, &mut |_| true)?;
+    if found.violation.property == HISTORIES_ARE_DECIDED {
+        return None;
+    }
     let byzantine_plan = &config.liars.plan;
     shrink::<A>(found, Some(config.seed), node_config, byzantine_plan, SHRINK_BUDGET)
 }
@@ -89,13 +95,13 @@ fn walks<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     for nth in 0..MAX_WALKS {
         let draws = &mut setup_draws(config, WALKS_KEY, nth);
         let setup = Setup::<A>::for_walks(config, draws);
-        let invariants = RefCell::new(setup.checker.watch());
+        let invariants = RefCell::new(setup.watch());
         let mut cluster = setup.boot(&invariants);
         let actions = setup.walk(&mut cluster, &mut Walker::default(), &WalkSegment::blind_walk(draws));
         steps += cluster.steps();
         // The fault-free phase costs about as much as a short walk, so only the first walk has one.
         let checks = if nth == 0 { Checks::SafetyAndLiveness } else { Checks::Safety };
-        let failing = setup.check(&mut cluster, actions, checks);
+        let failing = setup.check(&mut cluster, &invariants, actions, checks);
         if failing.is_some() || steps >= WALKED_STEPS {
             return failing;
         }
@@ -107,20 +113,20 @@ fn walks<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
 /// again.
 fn late_replies<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let setup = Setup::<A>::for_late_replies(config, &mut setup_draws(config, LATE_REPLIES_KEY, 0));
-    let invariants = RefCell::new(setup.checker.watch());
+    let invariants = RefCell::new(setup.watch());
     let mut cluster = setup.boot(&invariants);
     let actions = setup.run_with_late_replies(&mut cluster, config.seed);
-    setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
+    setup.check(&mut cluster, &invariants, actions, Checks::SafetyAndLiveness)
 }
 
 /// Runs a race, in which rival nodes take turns to complete one round trip with the same voters.
 fn race<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let setup = Setup::<A>::for_walks(config, &mut setup_draws(config, RACE_KEY, 0));
-    let invariants = RefCell::new(setup.checker.watch());
+    let invariants = RefCell::new(setup.watch());
     let mut cluster = setup.boot(&invariants);
     let actions = setup.run_with_race(&mut cluster, config.seed);
     // A race must stay cheap, so it has no fault-free phase.
-    setup.check(&mut cluster, actions, Checks::Safety)
+    setup.check(&mut cluster, &invariants, actions, Checks::Safety)
 }
 
 /// In some seeds, makes a run in which a node's disk is replaced, and the old disk later boots again.
@@ -134,8 +140,8 @@ fn old_disk<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     }
 
     let setup = Setup::<A>::for_old_disk(config, draws);
-    let invariants = RefCell::new(setup.checker.watch());
+    let invariants = RefCell::new(setup.watch());
     let mut cluster = setup.boot(&invariants);
     let actions = setup.run_with_old_disk(&mut cluster, config.seed);
-    setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
+    setup.check(&mut cluster, &invariants, actions, Checks::SafetyAndLiveness)
 }

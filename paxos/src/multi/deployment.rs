@@ -30,6 +30,10 @@ impl<S: StateMachine> Replica for MultiPaxos<S> {
         if let Request::Command(command) = request { Some(command) } else { None }
     }
 
+    fn response_for(output: S::Output) -> Response<S::Output> {
+        Response::Output(output)
+    }
+
     fn output_in(response: &Response<S::Output>) -> Option<&S::Output> {
         if let Response::Output(output) = response { Some(output) } else { None }
     }

@@ -4,10 +4,10 @@ use synod_lab::explore::Options;
 
 use crate::{Ask, Register, Server};
 
-/// The register, with a checker that gives up on two answers, and rejects three.
-struct Unsure;
+/// The register, with a checker that gives up on two answers, and rejects `WRONG` or more.
+struct Unsure<const WRONG: usize = 3>;
 
-impl Algorithm for Unsure {
+impl<const WRONG: usize> Algorithm for Unsure<WRONG> {
     type Node = Server;
     const NAME: &'static str = "unsure";
 
@@ -16,7 +16,7 @@ impl Algorithm for Unsure {
     }
 }
 
-impl Simulated for Unsure {
+impl<const WRONG: usize> Simulated for Unsure<WRONG> {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Ask {
         Register::request(client, nth, draws)
     }
@@ -27,7 +27,7 @@ impl Simulated for Unsure {
             "Few Answers",
             |calls| match calls.iter().filter(|call| call.returned.is_some()).count() {
                 0 | 1 => Judged::Kept(String::new()),
-                2 => Judged::Undecided("the solver is missing".to_owned()),
+                answers if answers < WRONG => Judged::Undecided("the solver is missing".to_owned()),
                 _ => Judged::Broken("a third answer".to_owned()),
             },
             |_| serde_json::Value::Null,
@@ -54,6 +54,14 @@ fn one_undecided_seed_fails_a_sweep() {
 
     let report = sweep.seeds(seed..seed + 2).expect_err("the first seed has no verdict");
     crate::assert_says(&report, &["1 of 2 seeds could not be checked", "raise the setting max_steps"]);
+}
+
+#[test]
+fn an_undecided_untimed_run_fails_a_sweep() {
+    // The timed run makes one call, and so has a verdict.
+    let sweep =
+        Sweep::of::<Unsure<1_000>>(crate::test("untimed")).set("operations", 1).set("liveness.operations", 0);
+    crate::assert_says(&sweep.seeds(0..5).expect_err("it is undecided"), &["an untimed run's history"]);
 }
 
 /// The primary resends a lost copy only at a timeout, so only a larger budget leads to a second answer.

@@ -8,9 +8,11 @@ use std::{
 };
 
 use synod_linearizability::{Call, Model, Options, Verdict, check_model};
-use synod_protocol::{ClientCall, StateMachine, replica::Replica, weight as estimated_bytes};
+use synod_protocol::{
+    ClientCall, StateMachine, host::HostedReplica, replica::Replica, weight as estimated_bytes,
+};
 
-use super::checks::quoted;
+use super::{checks::quoted, executions::Executions};
 use crate::{Promise, promise::Judged, readable};
 
 /// The step limit of the search. Each step copies the state, so the limit is lower than that for a register.
@@ -18,11 +20,11 @@ const MAX_STEPS: u64 = 2_000_000;
 
 /// Returns the consistency guarantee that is checked after each run: one copy of the machine, given the
 /// commands in an order that agrees with real time, would return the same outputs.
-pub fn linearizable<N: Replica>() -> Promise<N> {
+pub fn linearizable<N: HostedReplica>() -> Promise<N> {
     let name = "linearizability";
     let property = "Linearizability";
     // The closure formats a call as a line of the history's file.
-    Promise::own(name, property, check_history::<N>, |call| {
+    let promise = Promise::own(name, property, check_history::<N>, |call| {
         let returned = call.returned.as_ref();
         serde_json::json!({
             "client": call.client,
@@ -31,7 +33,8 @@ pub fn linearizable<N: Replica>() -> Promise<N> {
             "return": returned.map(|(at, _)| at),
             "output": returned.and_then(|(_, response)| serde_json::to_value(N::output_in(response)).ok()),
         })
-    })
+    });
+    Promise { record_executions: Some(Executions::record), ..promise }
 }
 
 /// Returns `Kept` if the calls are linearizable, and `Broken` if they are not or the machine panics. Requests

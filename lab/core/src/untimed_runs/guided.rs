@@ -9,7 +9,7 @@ use std::cell::RefCell;
 
 use synod_simulator::{
     Config, Draws, Site,
-    untimed::{Guide, Judge as _, Plan, WalkSegment, Walker},
+    untimed::{Guide, Plan, WalkSegment, Walker},
 };
 
 use super::{
@@ -71,7 +71,7 @@ fn walk_branches<A: Simulated>(
     start: &[WalkSegment],
     branches: &[WalkSegment],
 ) -> Option<FailingRun<A>> {
-    let invariants = RefCell::new(setup.checker.watch());
+    let invariants = RefCell::new(setup.watch());
     let mut cluster = setup.boot(&invariants);
     // This walker records a summary of each state, from which the guide learns which states are rare.
     let mut walker = Walker::recording_features();
@@ -92,7 +92,7 @@ fn walk_branches<A: Simulated>(
         let found_new_state = guide.learn(start, *branch, &walker);
         let checks = if found_new_state { Checks::SafetyAndLiveness } else { Checks::Safety };
         // The list of actions stays empty here, because `walk_from_boot` records it after a failure.
-        let fails = setup.check(&mut cluster, Vec::new(), checks).is_some();
+        let fails = setup.check(&mut cluster, &invariants, Vec::new(), checks).is_some();
         guide.spend(cluster.steps() - steps_after_branch);
 
         if fails {
@@ -112,8 +112,8 @@ fn walk_branches<A: Simulated>(
 /// Repeats a failing walk without any clone, to list its actions. This rules out false positives from clones
 /// that share state.
 fn walk_from_boot<A: Simulated>(setup: &Setup<A>, segments: &[WalkSegment]) -> Option<FailingRun<A>> {
-    let invariants = RefCell::new(setup.checker.watch());
+    let invariants = RefCell::new(setup.watch());
     let mut cluster = setup.boot(&invariants);
     let actions = setup.walk(&mut cluster, &mut Walker::default(), segments);
-    setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
+    setup.check(&mut cluster, &invariants, actions, Checks::SafetyAndLiveness)
 }

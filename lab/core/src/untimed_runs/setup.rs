@@ -8,7 +8,9 @@
 //! - sometimes a run with an old disk: a replaced disk that boots again.
 //!
 //! A `Setup` boots a cluster, lets one of the simulator's schedulers drive it, and checks the result.
-use synod_protocol::{NodeId, Nodes};
+use std::cell::RefCell;
+
+use synod_protocol::{ClientCall, NodeId, Nodes, Violation};
 use synod_simulator::{
     Config, Draws, DynObserver, Fault, Tolerance,
     untimed::{
@@ -17,17 +19,21 @@ use synod_simulator::{
     },
 };
 
-use super::FailingRun;
+use super::{FailingRun, HISTORIES_ARE_DECIDED};
 use crate::{
     load::{Load, take_size},
-    simulated::Simulated,
+    machine::executions::Executions,
+    simulated::{Invariants, Simulated},
     verdict::{
-        CLIENTS, UntimedChecker, algorithm_survives_wipe, is_about_time, is_liveness_failure,
-        tolerance_allows_wipe,
+        CLIENTS, HistoryVerdict, UntimedChecker, algorithm_survives_wipe, history_verdict, is_about_time,
+        is_liveness_failure, tolerance_allows_wipe,
     },
 };
 
 pub(super) type ObservedCluster<'a, N> = untimed::UntimedCluster<N, DynObserver<'a, N>>;
+
+/// The observers of a run.
+type Watch<N> = (Box<dyn Invariants<N>>, Executions<N>);
 
 /// The properties that are checked at the end of an untimed run.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -161,6 +167,10 @@ impl<A: Simulated> Setup<A> {
         }
     }
 
+    pub(super) fn watch(&self) -> Watch<A::Node> {
+        (self.checker.watch(), Executions::new(A::promise().record_executions))
+    }
+
     /// Boots a cluster with the algorithm's fault model, which the checker calls a world.
     pub(super) fn boot<'a>(&self, invariants: DynObserver<'a, A::Node>) -> ObservedCluster<'a, A::Node> {
         let mut cluster =
@@ -238,12 +248,16 @@ impl<A: Simulated> Setup<A> {
     pub(super) fn check(
         &self,
         cluster: &mut ObservedCluster<'_, A::Node>,
+        watch: &RefCell<Watch<A::Node>>,
         mut actions: Vec<Action<A::Node>>,
         checks: Checks,
     ) -> Option<FailingRun<A>> {
         let checker = &self.checker;
-        // This returns a violated invariant, or else checks the clients' history.
-        let safety_violation = checker.end(cluster);
+        let check_history = |calls: &[_]| {
+            let (_, executions) = &*watch.borrow();
+            history_violation::<A>(calls, executions)
+        };
+        let safety_violation = cluster.violation().cloned().or_else(|| check_history(cluster.calls()));
         let violation = safety_violation.or_else(|| {
             // With more Byzantine nodes than the algorithm tolerates, it need not make progress.
             if checks == Checks::Safety
@@ -257,7 +271,7 @@ impl<A: Simulated> Setup<A> {
                 later_violation.filter(|violation| self.checks_liveness || !is_liveness_failure(violation));
             // The responses of this phase may reveal an earlier loss of data, so the clients' history is
             // checked again.
-            let violation = later_violation.or_else(|| checker.verdict(cluster.calls()))?;
+            let violation = later_violation.or_else(|| check_history(cluster.calls()))?;
             // A replay repeats the fault-free phase by itself for a liveness violation. Any other violation
             // needs that phase's actions in its list.
             if !is_about_time(&violation) {
@@ -266,6 +280,23 @@ impl<A: Simulated> Setup<A> {
             Some(violation)
         })?;
         Some((untimed::Counterexample { nodes: checker.nodes, actions, violation }, checker.config.clone()))
+    }
+}
+
+/// Checks the clients' history. Only the original one can show a violation.
+fn history_violation<A: Simulated>(
+    calls: &[ClientCall<A::Node>],
+    executions: &Executions<A::Node>,
+) -> Option<Violation> {
+    if let Some(narrowed) = executions.narrow(calls)
+        && let HistoryVerdict::Consistent = history_verdict::<A>(&narrowed)
+    {
+        return None;
+    }
+    match history_verdict::<A>(calls) {
+        HistoryVerdict::Consistent => None,
+        HistoryVerdict::Undecided(why) => Some(Violation::new(HISTORIES_ARE_DECIDED, why)),
+        HistoryVerdict::Violated(violation) => Some(violation),
     }
 }
 
