@@ -6,8 +6,11 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{model::Operation, steps::StepCache};
-use crate::{Call, Findings, Outcome, Test};
+use super::{
+    model::Operation,
+    steps::{StepCache, TextId},
+};
+use crate::{Call, Findings, Outcome, Test, call::can_both_be_true, finding_kind::CONTRADICTORY_REPLIES};
 
 /// An unanswered call ends at this time, which is after all other calls.
 const UNANSWERED_END_MS: u64 = 1_000_000;
@@ -113,6 +116,19 @@ impl Clients {
                 (!has_needed_reads).then(|| "the network never became quiet for the last reads".into());
             let why_no_verdict = findings.unknown.pop();
             self.inconclusive = why_no_last_reads.or(why_no_verdict);
+        }
+        Ok(())
+    }
+
+    /// Checks that the replies to one request can all be true.
+    pub(super) fn compare_replies(&mut self, steps: &StepCache, replies: &[TextId]) -> Result<(), String> {
+        for pair in replies.windows(2) {
+            if !can_both_be_true(steps.text(pair[0]), steps.text(pair[1])) {
+                let [first, second] = [pair[0], pair[1]].map(|body| steps.summarise(body));
+                let message = format!("{CONTRADICTORY_REPLIES}: a request got {first}, and then {second}");
+                self.violations.push((message.clone(), self.test.property_of(CONTRADICTORY_REPLIES)));
+                return Err(message);
+            }
         }
         Ok(())
     }

@@ -18,6 +18,8 @@ use crate::{Outcome, workloads::integer};
 
 /// Every timer expires this often before the last reads, unless a round changes no node.
 const ROUNDS: usize = 20;
+/// A violation must outlast this many rounds, because a correct node may act only at every hundredth tick.
+const MAX_ROUNDS: usize = 2000;
 /// A round that delivers this many messages is cut off, because the nodes may answer each other for ever.
 const MAX_DELIVERIES: usize = 1000;
 /// A log has at most two messages, so this many polls reach its end.
@@ -28,6 +30,16 @@ const READER: u32 = 99;
 /// Checks a history, after adding the last reads of these nodes.
 pub(super) fn judge(
     check: &mut SearchContext,
+    history: &[Operation],
+    nodes: &[NodeState],
+) -> Result<(), Violation> {
+    judge_after(ROUNDS, check, history.to_vec(), nodes.to_vec())
+        .or_else(|_| judge_after(MAX_ROUNDS, check, history.to_vec(), nodes.to_vec()))
+}
+
+fn judge_after(
+    rounds: usize,
+    check: &mut SearchContext,
     mut history: Vec<Operation>,
     nodes: Vec<NodeState>,
 ) -> Result<(), Violation> {
@@ -37,6 +49,7 @@ pub(super) fn judge(
         let mut recovery = Recovery {
             steps,
             nodes,
+            rounds,
             in_flight: VecDeque::new(),
             replies: Vec::new(),
             has_failed_step: false,
@@ -103,6 +116,8 @@ struct Recovery<'a> {
     /// The cache of the program's steps, which also holds the text of each `TextId`.
     steps: &'a mut StepCache,
     nodes: Vec<NodeState>,
+    /// The most rounds before the last reads, and for each of them.
+    rounds: usize,
     /// The undelivered messages, each with the index of its receiver.
     in_flight: VecDeque<(usize, TextId)>,
     /// The replies to the last reads, with the numbers of their calls.
@@ -113,7 +128,7 @@ struct Recovery<'a> {
 
 impl Recovery<'_> {
     fn recover(&mut self) {
-        for _ in 0..ROUNDS {
+        for _ in 0..self.rounds {
             let before = self.nodes.clone();
             self.round();
             if self.nodes == before {
@@ -122,12 +137,12 @@ impl Recovery<'_> {
         }
     }
 
-    /// Gives a node a request, and fires timers until it replies. Returns the reply's body, or `None` after
-    /// `ROUNDS` rounds without one.
+    /// Gives a node a request, and fires timers until it replies. Returns the reply's body, or `None` if the
+    /// rounds end without one.
     fn call(&mut self, node: usize, call: u64, message: TextId) -> Option<TextId> {
         self.handle(node, message);
         self.deliver();
-        for _ in 0..ROUNDS {
+        for _ in 0..self.rounds {
             if self.replies.iter().any(|(number, _)| *number == call) {
                 break;
             }

@@ -10,7 +10,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use synod_lab_programs::stepped::live_records;
 use synod_model_check::{Call, Moment, Seen, Watch};
-use synod_protocol::{Caller, ClientId, Durable, Effects, Message, Never, Node, NodeId, Violation};
+use synod_protocol::{
+    Answer, Caller, ClientId, Durable, Effect, Effects, Message, Never, Node, NodeId, Violation,
+};
 
 use super::{
     clients::Clients,
@@ -246,7 +248,20 @@ impl Watch<NodeState> for Invariants {
 
     fn watch(&mut self, moment: &Moment<'_, NodeState>, _: &mut Seen) -> Result<(), Violation> {
         let node_after_step = &moment.after;
-        node_after_step.verdict()
+        node_after_step.verdict()?;
+
+        // Later steps may answer a forwarded copy of the request, so only this one must agree with itself.
+        let Some(synod_protocol::Input::Request(caller, _)) = moment.input else { return Ok(()) };
+        let mut replies = Vec::new();
+        for effect in moment.effects {
+            if let Effect::Reply(to, Answer::Done(body)) = effect
+                && to == caller
+            {
+                replies.push(*body);
+            }
+        }
+        with_context(|context| context.clients.compare_replies(&context.steps, &replies))
+            .map_err(|finding| Violation::named(finding.into(), String::new()))
     }
 
     fn quiet(
@@ -276,7 +291,7 @@ pub(super) fn judge(calls: &[Call<'_, NodeState>], nodes: Vec<NodeState>) -> Res
         if let Some(verdict) = context.verdicts.get(&key) {
             return verdict.clone();
         }
-        let (history, nodes) = key.clone();
+        let (history, nodes) = &key;
         let verdict = super::ending::judge(context, history, nodes);
         context.verdicts.insert(key, verdict.clone());
         verdict

@@ -202,6 +202,35 @@ fn a_node_that_sends_once_fails_only_if_a_message_is_lost() {
     "#);
 }
 
+#[test]
+fn a_node_may_gossip_at_every_fiftieth_tick() {
+    let is_slow = |node: &mut NodeStep| {
+        gossip(node);
+        if node.kind() == "timer" {
+            let ticks = (node.state["ticks"].as_u64().unwrap_or(0) + 1) % 50;
+            node.state["ticks"] = ticks.into();
+            if ticks > 0 {
+                node.step.lines.clear();
+            }
+        }
+    };
+    assert_valid(&check(Name::Broadcast, 2, "requests=1", is_slow));
+}
+
+#[test]
+fn two_replies_to_one_request_must_agree() {
+    let also_refuses = |node: &mut NodeStep| {
+        isolated_server(node);
+        if node.kind() == "write" {
+            node.reply(json!({"type": "error", "code": error_code::PRECONDITION_FAILED}));
+        }
+    };
+    assert!(
+        reason(&check(Name::LinKv, 1, "requests=3", also_refuses), Verdict::Invalid)
+            .starts_with("contradictory")
+    );
+}
+
 /// Serves the workloads other than broadcast from a local log of writes. Nothing is replicated, so two such
 /// servers disagree.
 fn isolated_server(node: &mut NodeStep) {
