@@ -11,7 +11,7 @@
 use crate::{
     History, Options, Verdict, Violation, Why,
     blocks::{self, Begun},
-    constant,
+    constant, drain,
     explain::{first, prefix_before, unexplained},
     fast::{self, Operations, Shortcut},
     model::AnyObject,
@@ -53,10 +53,15 @@ pub fn check_how_far(history: &History, options: &Options) -> Checked {
     if history.is_constant() {
         return constant::check(history).into();
     }
-    if history.has_ties() {
-        return ties::check(history, options);
+    let checked =
+        if history.has_ties() { ties::check(history, options) } else { check_as_timed(history, options) };
+    if history.has_overlapped_drain()
+        && let Verdict::Linearizable { .. } = checked.verdict
+        && let Some(verdict) = drain::check(history)
+    {
+        return verdict.into();
     }
-    check_as_timed(history, options)
+    checked
 }
 
 /// Checks a history by its times alone: ties are ignored, and equal times count as concurrent.

@@ -24,6 +24,7 @@ mod fast;
 mod blocks;
 mod search;
 mod specialized;
+mod drain;
 
 // Explaining, verifying and rendering a verdict.
 mod refutation;

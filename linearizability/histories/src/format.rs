@@ -204,8 +204,8 @@ impl ReadOptions {
         self
     }
 
-    /// Adds meanings of the words with which a file says how an operation ended.
-    #[doc(hidden)]
+    /// Adds meanings of the words with which a file says how an operation ended. Each parses from the
+    /// text that `synod lin --outcome` takes, such as `ACK=ok`.
     pub fn define(mut self, definitions: Vec<Definition>) -> Self {
         self.glossary.0.extend(definitions);
         self
@@ -298,10 +298,17 @@ impl History {
     /// ```
     ///
     /// # Errors
-    /// The text is malformed or ambiguous, as when a column that is not read may be a key.
+    /// The text is malformed or ambiguous, as when a column that is not read may be a key, or a status needs
+    /// [`ReadOptions::define`].
     pub fn read(text: &str, options: &ReadOptions) -> Result<History, HistoryError> {
         let (history, columns) = Self::read_with_columns(text, options, KeyColumns::default())?;
         columns.refuse_keys(|parts| history.split(parts).is_some())?;
+
+        if let Some(doubt) = history.tally().doubts().first() {
+            let word = truncate::brief(&doubt.word);
+            let reason = format!("the verdict may depend on `{word}`; {}", outcomes::question(&doubt.word));
+            return Err(HistoryError::NeedsOption { line: doubt.first_line, reason });
+        }
         Ok(history)
     }
 

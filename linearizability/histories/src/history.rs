@@ -40,6 +40,8 @@ pub struct History {
     start: Start,
     /// Whether only the responses say what the objects start with.
     is_start_inferred: bool,
+    /// Whether the dequeues of a `drain` have different clients, so that nothing keeps their order.
+    has_overlapped_drain: bool,
     /// How many accounts a bank has.
     accounts: usize,
     /// Whether some operation reads a whole set, so that its elements cannot be checked separately.
@@ -199,6 +201,11 @@ impl History {
     #[doc(hidden)]
     pub fn is_start_inferred(&self) -> bool {
         self.is_start_inferred
+    }
+
+    #[doc(hidden)]
+    pub fn has_overlapped_drain(&self) -> bool {
+        self.has_overlapped_drain
     }
 
     /// Returns the data type of its objects.
@@ -425,6 +432,7 @@ impl Default for History {
             names: Arc::default(),
             left_out: 0,
             is_start_inferred: false,
+            has_overlapped_drain: false,
             tally: Arc::default(),
             failed: Arc::default(),
             remarks: Arc::default(),

@@ -61,7 +61,7 @@ impl fmt::Display for Violation {
     }
 }
 
-/// The bound that a check reached.
+/// The bound that a check reached, or another reason why it has no verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Why {
@@ -71,6 +71,8 @@ pub enum Why {
     Memory(usize),
     /// `Options::timeout`.
     Time(Duration),
+    /// A queue's `drain` has a value that was enqueued twice.
+    RepeatedInDrain,
 }
 
 impl fmt::Display for Why {
@@ -79,6 +81,7 @@ impl fmt::Display for Why {
             Why::Steps(steps) => write!(f, "the budget of {steps} steps is used up"),
             Why::Memory(bytes) => write!(f, "the search would need more than {bytes} bytes"),
             Why::Time(timeout) => write!(f, "the time limit of {timeout:?} was reached"),
+            Why::RepeatedInDrain => write!(f, "the order of a `drain` is unknown; enqueue each value once"),
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Small histories that one can check by hand.
-use synod_linearizability::{History, Op, Operation, Options, Output, Value, Verdict, Why, check};
+use synod_linearizability::{
+    History, Op, Operation, Options, Output, ReadOptions, Value, Verdict, Why, check,
+};
 
 use crate::{is_linearizable, refuted};
 
@@ -131,4 +133,16 @@ fn a_budget_that_is_used_up_is_reported() {
     let verdict = check(&hard, &Options::default().memory(100_000));
     assert!(matches!(verdict, Verdict::Unknown { why: Why::Memory(100_000), .. }), "{verdict:?}");
     assert_eq!(Why::Steps(1000).to_string(), "the budget of 1000 steps is used up");
+}
+
+#[test]
+fn the_library_passes_nothing_that_the_command_doubts() {
+    let rows = "0,enq,1,1,2,ok\n0,enq,2,3,4,ok\n1,drain,[2 1],5,7,ok\n2,deq,,6,8,ACK";
+    let table = format!("client,op,value,start,end,status\n{rows}");
+    let error = History::read(&table, &ReadOptions::default()).expect_err("`ACK` may mean anything");
+    assert!(error.to_string().starts_with("line 5: the verdict may depend on `ACK`"), "{error}");
+
+    let options = ReadOptions::default().define(vec!["ACK=ok".parse().unwrap()]);
+    let verdict = check(&History::read(&table, &options).unwrap(), &Options::default());
+    assert!(matches!(verdict, Verdict::NotLinearizable(_)), "{verdict:?}");
 }

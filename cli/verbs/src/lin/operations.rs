@@ -7,7 +7,7 @@ use std::{collections::BTreeSet, fs, path::Path};
 use serde_json::{Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::{
-    Checked, Consistency, DataType, History, Options, Verdict, check_consistency, check_how_far,
+    Checked, Consistency, DataType, History, Options, Verdict, Why, check_consistency, check_how_far,
     consistency as models, html, outcomes::Tally,
 };
 
@@ -98,20 +98,14 @@ impl Judgement {
             _ => {}
         }
 
-        let mut unmodelled = match finding {
+        let unmodelled = match finding {
             OperationsVerdict::Linearizability(..) if finding.exit() != Exit::Violated => {
                 responses::negative_balance(&history, args.negative_balances)?
             }
             _ => None,
         };
-        if let OperationsVerdict::Linearizability(Verdict::Linearizable { .. }, _) = finding {
-            match responses::reversed_drain(&history) {
-                Ok(violation) => unmodelled = unmodelled.or(violation),
-                Err(why) => finding = OperationsVerdict::Nothing(why.to_owned()),
-            }
-        }
-        // Hints and weaker models would not see an overdraft or a reversed drain, so they are skipped then.
-        let wants_hints = unmodelled.is_none();
+        // Hints and weaker models would not see an overdraft or the order of a drain, so they are skipped then.
+        let wants_hints = unmodelled.is_none() && !history.has_overlapped_drain();
         if let Some(violation) = unmodelled {
             finding = OperationsVerdict::Linearizability(Verdict::NotLinearizable(Box::new(violation)), None);
         }
@@ -371,6 +365,9 @@ fn find(
     }
 
     let Checked { verdict, reached, .. } = check_how_far(history, &options);
+    if let Verdict::Unknown { why: why @ Why::RepeatedInDrain, .. } = verdict {
+        return (OperationsVerdict::Nothing(why.to_string()), None);
+    }
     (OperationsVerdict::Linearizability(verdict, None), reached)
 }
 

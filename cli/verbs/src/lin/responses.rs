@@ -1,8 +1,8 @@
 //! Looks again at the responses of a history that passed: a pass says nothing if none of them could have been
-//! wrong, a bank may forbid balances that its model allows, and a drain has an order that its times do not show.
-use std::collections::{BTreeMap, HashMap, HashSet};
+//! wrong, and a bank may forbid balances that its model allows.
+use std::collections::HashSet;
 
-use synod_linearizability::{DataType, History, Op, Operation, Output, Return, Value, Violation};
+use synod_linearizability::{DataType, History, Op, Operation, Output, Value, Violation};
 
 use super::refusal::Refusal;
 use crate::args::LinArgs;
@@ -29,50 +29,6 @@ pub(super) fn nothing_to_check(history: &History, args: &LinArgs) -> Option<Stri
     Some(format!(
         "no response could have been wrong, because each object is read once and its initial value is unknown; pass {flags}"
     ))
-}
-
-/// Returns the first drain that lists a value before one that was enqueued earlier. The search cannot see that,
-/// because the dequeues of one drain have the same times.
-///
-/// # Errors
-/// A drain has a value that was enqueued twice, so that its order cannot be checked.
-pub(super) fn reversed_drain(history: &History) -> Result<Option<Violation>, &'static str> {
-    if history.data_type() != DataType::Queue {
-        return Ok(None);
-    }
-    let mut enqueues = HashMap::<_, Vec<usize>>::new();
-    let mut drains = BTreeMap::<_, Vec<_>>::new();
-    for (number, Operation { client, key, op, call, returned }) in history.operations().enumerate() {
-        match (op, returned) {
-            (Op::Enq(value), _) => enqueues.entry((key, value)).or_default().push(number),
-            (Op::Deq, Some(Return { at, output: Output::Value(value) })) if at > call => {
-                drains.entry((call, history.client_name(client))).or_default().push((number, (key, value)));
-            }
-            _ => {}
-        }
-    }
-
-    for drain in drains.values().filter(|drain| drain.len() > 1) {
-        // Of the values so far, this one has the enqueue that was called last.
-        let mut latest: Option<(u64, usize, usize)> = None;
-        for (dequeue, value) in drain {
-            let Some(&[enqueue]) = enqueues.get(value).map(Vec::as_slice) else {
-                return Err("the order of a `drain` is unknown; enqueue each value once");
-            };
-            let Operation { key, call, returned, .. } = history.operation(enqueue);
-            if let Some((later_call, later_enqueue, earlier_dequeue)) = latest
-                && returned.is_some_and(|end| end.at < later_call)
-            {
-                let line = history.line(*dequeue);
-                let reason =
-                    format!("line {line}: a `drain` lists {} after a value that was enqueued later", value.1);
-                let operations = vec![enqueue, later_enqueue, earlier_dequeue, *dequeue];
-                return Ok(Some(Violation::new(*dequeue, key, reason, operations)));
-            }
-            latest = latest.max(Some((call, enqueue, *dequeue)));
-        }
-    }
-    Ok(None)
 }
 
 /// Returns the first read of a negative balance, if those are forbidden.

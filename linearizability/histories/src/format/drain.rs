@@ -54,6 +54,9 @@ impl HistoryBuilder {
         clients: &mut Clients,
     ) -> Result<(), HistoryError> {
         let at = drain.returned.as_ref().ok_or_else(|| unfinished(line))?.at;
+        if at > drain.call && values.len() > 1 {
+            self.note_overlapped_drain();
+        }
 
         // The final `None` is the dequeue that finds the queue empty.
         for found in values.into_iter().map(Some).chain([None]) {

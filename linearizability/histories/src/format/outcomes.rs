@@ -3,7 +3,7 @@
 //!
 //! An unfamiliar word counts as an unknown outcome, which never causes a false violation but may hide a real
 //! one. So the [`Tally`] marks such words, and `synod lin` tries their other meanings before it reports a
-//! pass.
+//! pass. `History::read` refuses them.
 use std::str::FromStr;
 
 pub use super::legend::{argument, flag, matches};

@@ -207,6 +207,10 @@ impl HistoryBuilder {
         self
     }
 
+    pub(crate) fn note_overlapped_drain(&mut self) {
+        self.history.has_overlapped_drain = true;
+    }
+
     /// Sets the initial balances of a bank.
     pub(crate) fn balances(mut self, balances: Vec<i64>) -> Self {
         self.history.start = Start::Balances(balances.into());
