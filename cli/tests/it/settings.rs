@@ -175,8 +175,6 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
     let run = "run raft --seed 1 --ops 20 --sim-time 1s --faults none --files none";
     let sweep = "sweep raft --seeds 0..2 --faults none --set operations=10 --set safety=1s";
     let measure = "measure raft --seeds 0..1 --ops 20 --sim-time 1s --faults none";
-    let supervisor = "run supervisor --seed 1 --clients 1 --ops 1 --faults none --files none";
-    write_file(&dir, "n9.toml", "[config]\nload.script = \"crash n9\"\n");
     let mut warnings = Vec::new();
     for (command, options) in [
         (run, "--set clock.jump=1s"),
@@ -192,7 +190,6 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
         ),
         (sweep, "--set clock.jump=1s"),
         (measure, "--over clock.jump=1s,2s"),
-        (supervisor, "--scenario n9.toml"),
         (
             run,
             "--set network.delay=2ms --set node.heartbeat_interval=20ms --set load.keys=2 --set network.loss=0",
@@ -225,8 +222,6 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
     note: the untimed runs are skipped, because they cannot be limited to the chosen faults
     $ --over clock.jump=1s,2s
     warning: --over clock.jump has no effect: all its values make the same first runs
-    $ --scenario n9.toml
-    warning: load.script names n9, and the nodes are n1 to n7, so that part tests nothing
     $ --set network.delay=2ms --set node.heartbeat_interval=20ms --set load.keys=2 --set network.loss=0
     $ --over network.delay=1ms,2ms
     ");

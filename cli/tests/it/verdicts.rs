@@ -6,7 +6,7 @@ use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_tests_child::lines_labelled;
 
-use crate::{film_data, folder, has, has_all, prints, read_file, report, stdout, synod, write_file};
+use crate::{film_data, folder, has, has_all, prints, program, read_file, report, stdout, synod, write_file};
 
 /// Returns the entry for one property in a list of them.
 fn entry<'a>(list: &'a Value, property: &str) -> &'a Value {
@@ -24,12 +24,15 @@ fn with<'a>(report: &'a Value, verdict: &str) -> Vec<&'a str> {
 fn what_was_asked_for_and_not_checked_is_inconclusive() {
     let dir = folder("verdicts-inconclusive");
     write_file(&dir, "idle.toml", "[[rule]]\nat = \"1s\"\npick = [{ do = \"bit-rot\", lasts = \"10ms\" }]\n");
+    write_file(&dir, "n9.toml", "[config]\nload.script = \"crash n9\"\n");
     let mut reasons = Vec::new();
     for line in [
         "run raft --seed 1 --files none --nodes 5 --faults wipe --ops 10 --sim-time 200ms",
         "run raft --seed 1 --files none --faults torn --ops 10 --sim-time 200ms",
         "run raft --seed 1 --files none --sim-time 10ms --set liveness.operations=0",
         "run 2pc --seed 1 --files none --ops 10 --sim-time 2s --scenario idle.toml",
+        "run supervisor --seed 1 --files none --clients 1 --ops 1 --scenario n9.toml",
+        "sweep supervisor --seeds 0..2 --set operations=1 --scenario n9.toml",
         "sweep raft --seeds 0..2 --set max_steps=100",
         "sweep swim --seeds 2..4",
         "sweep 2pc --seeds 0..2 --faults bit-rot",
@@ -49,6 +52,8 @@ fn what_was_asked_for_and_not_checked_is_inconclusive() {
     the fault torn was never injected; make the run longer, or try another seed
     Linearizability was not checked, because no call was answered; make the run longer
     rule 1 of the scenario injected no fault: its trigger never occurred, or no node matched it
+    load.script names n9, and the nodes are n1 to n7; correct it
+    load.script names n9, and the nodes are n1 to n7; correct it
     none of the 2 seeds could be checked: in seed 0, the run reached its limit of steps at 0.170s; look for retries or timers that multiply, or raise the setting max_steps
     no seed checked Bounded Detection: in seed 2, no member stayed down until a probe of it failed; run more seeds, or remove that cause
     no seed injected the fault bit-rot; run more seeds, or leave it out if the cluster cannot tolerate it
@@ -56,6 +61,18 @@ fn what_was_asked_for_and_not_checked_is_inconclusive() {
     rule 1 of the scenario injected a fault in no seed; check its trigger and its nodes
     Serializability was not checked, because no call is ever answered; allow more requests or timers
     ");
+}
+
+#[test]
+fn a_fault_that_a_setting_schedules_must_occur() {
+    let dir = folder("verdicts-nemesis");
+    for command in ["run raft --seed 1 --files none", "sweep raft --seeds 0..2"] {
+        for (schedule, code) in [("every 90s..99s for 1s..2s", 3), ("none", 0)] {
+            let mut synod = program(&dir, &format!("{command} --set operations=10 --set safety=1s --set"));
+            let output = synod.arg(format!("nemesis.pause={schedule}")).output();
+            assert_eq!(output.status.code(), Some(code), "{output:?}");
+        }
+    }
 }
 
 const LOSES_A_MESSAGE: &str = r#"

@@ -138,6 +138,22 @@ impl Settings {
     }
 }
 
+/// Says that the workload names a node which the cluster lacks, because that part of it tests nothing.
+pub fn unknown_node(config: &Config) -> Option<String> {
+    // Only the algorithm can parse its workload parameters, so any word such as `n7` counts as the name of a
+    // node.
+    for (name, value) in &config.load {
+        let words = value.split(|c: char| !c.is_alphanumeric());
+        let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
+        let highest_node_id = config.nodes_and_twins();
+        if let Some(node) = named_nodes.find(|node| !(1..=highest_node_id.into()).contains(node)) {
+            let nodes = config.nodes;
+            return Some(format!("load.{name} names n{node}, and the nodes are n1 to n{nodes}; correct it"));
+        }
+    }
+    None
+}
+
 /// Returns warnings about settings that cannot do what they say. `set` has those of the command line, and
 /// `config` is the result.
 pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
@@ -155,20 +171,6 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
             "operations (--ops) has no effect beside client.rate, whose calls last for the whole run"
                 .to_owned(),
         );
-    }
-
-    // Only the algorithm can parse its workload parameters, so any word such as `n7` counts as the name of a
-    // node.
-    for (name, value) in &config.load {
-        let words = value.split(|c: char| !c.is_alphanumeric());
-        let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
-        let highest_node_id = config.nodes_and_twins();
-        if let Some(node) = named_nodes.find(|node| !(1..=highest_node_id.into()).contains(node)) {
-            let nodes = config.nodes;
-            warnings.push(format!(
-                "load.{name} names n{node}, and the nodes are n1 to n{nodes}, so that part tests nothing"
-            ));
-        }
     }
 
     // `time_for_liveness` includes a margin of a factor of two, which the warning leaves out.

@@ -92,7 +92,7 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
 
     let run = simulate(entry, &config, &node, args.verbose || args.lecture)?;
     let verdict = match run.verdict {
-        Verdict::Holds => Verdict::holds_unless_unchecked(missing_fault(&args, &run)),
+        Verdict::Holds => Verdict::holds_unless_unchecked(missing_fault(&args, &options, &config, &run)),
         _ => run.verdict.clone(),
     };
 
@@ -253,7 +253,12 @@ fn rerun_and_record(
 }
 
 /// Names a fault that the user has asked for, and that the run did not inject.
-fn missing_fault(args: &RunArgs, run: &synod_lab_core::run::Run) -> Option<String> {
+fn missing_fault(
+    args: &RunArgs,
+    options: &Options,
+    config: &Config,
+    run: &synod_lab_core::run::Run,
+) -> Option<String> {
     // The algorithm's own default scenario is no request of the user.
     if let Some(rule) = run.idle_rules.first()
         && args.scenario.is_some()
@@ -266,8 +271,11 @@ fn missing_fault(args: &RunArgs, run: &synod_lab_core::run::Run) -> Option<Strin
     if args.swarm {
         return None;
     }
+    if let Some(why) = synod_lab_core::settings::unknown_node(config) {
+        return Some(why);
+    }
 
-    let required = faults::required(&args.faults.as_ref()?.0);
+    let required = faults::required(options.faults.as_deref().unwrap_or_default(), &options.set);
     let missing = required.into_iter().find(|fault| !faults::happened(*fault, &run.counts))?;
     Some(format!("the fault {} was never injected; make the run longer, or try another seed", missing.name()))
 }

@@ -10,7 +10,9 @@ use synod_simulator::{AVAILABILITY, Counts, Fault, STABLE_LEADER};
 
 use super::{Options, coverage::Coverage, goal_of_rule, tally::Tally, untimed::why_no_old_disk_boots};
 use crate::{
+    draw::draw,
     load::SEARCH_PREFIX,
+    settings,
     styles::count,
     subject::Subject,
     verdict::{BEHAVES_AS_DECLARED, CONFIRMED_READS, faults, tolerance_allows_wipe},
@@ -21,6 +23,9 @@ const ABOUT_READS: [&str; 2] = [CONFIRMED_READS, BEHAVES_AS_DECLARED];
 
 /// These settings only size the runs, and turn no property off.
 const SIZES: [&str; 4] = ["nodes", "clients", "operations", "safety"];
+
+/// This many seeds draw every size of a cluster.
+const SEEDS_FOR_ALL_SIZES: usize = 100;
 
 /// A part of a sweep's question that some seed must exercise.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -35,6 +40,8 @@ pub enum Required {
     Rule(usize),
     /// The user has asked for runs with large values, and the algorithm has none.
     LargeValues,
+    /// The workload names a node that no seed has, as this sentence says.
+    Node(String),
 }
 
 impl Options {
@@ -53,8 +60,10 @@ impl Options {
             }
         }
 
-        if has_many_seeds && self.faults != subject.faults {
-            required.extend(faults::required(&self.faults).into_iter().map(Required::Fault));
+        if has_many_seeds {
+            let listed = if self.faults == subject.faults { &[][..] } else { &self.faults };
+            required.extend(faults::required(listed, &self.overrides.set).into_iter().map(Required::Fault));
+            required.extend(self.unknown_node(subject).map(Required::Node));
         }
         if self.faults.contains(&Fault::Wipe) && !can_lose_a_disk(subject) {
             required.insert(Required::Fault(Fault::Wipe));
@@ -69,6 +78,15 @@ impl Options {
             required.extend((1..=scenario.rules.len()).map(Required::Rule));
         }
         required
+    }
+
+    /// Says which node of the workload is missing, if one is in each seed.
+    fn unknown_node(&self, subject: &Subject) -> Option<String> {
+        let mut why = None;
+        for seed in self.seeds.of(None).take(SEEDS_FOR_ALL_SIZES) {
+            why = Some(settings::unknown_node(&draw(subject, seed, &self.faults, &self.overrides))?);
+        }
+        why
     }
 
     /// Returns whether the user has chosen faults or settings, under which a property need not apply.
@@ -143,6 +161,7 @@ impl Tally {
                 ))
             }
             Required::LargeValues => Some("no run had large values; leave their settings out".to_owned()),
+            Required::Node(why) => Some(why.clone()),
             _ => None,
         }
     }

@@ -25,7 +25,7 @@ pub(crate) struct Options {
     pub(super) entry: &'static Entry,
     pub(super) seed: u64,
     /// `None`: all faults that the algorithm is made for, or those of the scenario.
-    faults: Option<Vec<Fault>>,
+    pub(super) faults: Option<Vec<Fault>>,
     /// The seed draws the whole run, as in a sweep.
     swarm: bool,
     /// The defaults of the algorithm's lecture, if the run is one.
@@ -33,7 +33,7 @@ pub(crate) struct Options {
     /// The path of the scenario, and the scenario.
     scenario: Option<(PathBuf, Scenario)>,
     /// All settings of the command line. A flag is only another way to write one.
-    set: Vec<Override>,
+    pub(super) set: Vec<Override>,
     /// How many of them, from the first one on, were written as [`FLAGS`].
     flags: usize,
 }
