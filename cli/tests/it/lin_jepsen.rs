@@ -77,6 +77,11 @@ fn drains_that_overlap_keep_the_order_of_the_queue() {
         write_file(&dir, "csv", format!("client,op,value,start,end\n{rows}"));
         prints(&dir, "lin csv", code);
     }
+
+    // The queue is empty only before the drain has taken its value.
+    let rows = "1,drain,[2],0,9\n0,enq,1,1,2\n0,enq,2,3,4\n0,enq,3,5,6\n0,deq,1,7,8";
+    write_file(&dir, "csv", format!("client,op,value,start,end\n{rows}"));
+    prints(&dir, "lin csv", 3);
 }
 
 /// `set` and `set-full`: lost, stale, unexpected and duplicated elements, and a set that is never read.

@@ -56,8 +56,8 @@ pub fn check_how_far(history: &History, options: &Options) -> Checked {
     let checked =
         if history.has_ties() { ties::check(history, options) } else { check_as_timed(history, options) };
     if history.has_overlapped_drain()
-        && let Verdict::Linearizable { .. } = checked.verdict
-        && let Some(verdict) = drain::check(history)
+        && let Verdict::Linearizable { order } = &checked.verdict
+        && let Some(verdict) = drain::check(history, order)
     {
         return verdict.into();
     }

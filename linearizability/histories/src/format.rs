@@ -336,6 +336,7 @@ impl History {
         }
 
         let text = text.trim_start_matches('\u{feff}');
+        json::refuse_cut_array(text)?;
         match options.format_of(text) {
             Format::Jsonl if table::is_recognised(text, &options.legend) => table::read(builder, text),
             Format::Jsonl => jsonl::read_text(builder, text),

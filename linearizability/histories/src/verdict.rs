@@ -71,8 +71,8 @@ pub enum Why {
     Memory(usize),
     /// `Options::timeout`.
     Time(Duration),
-    /// A queue's `drain` has a value that was enqueued twice.
-    RepeatedInDrain,
+    /// A queue's `drain` has a value that was enqueued twice, or may not have found the queue empty.
+    DrainOrder,
 }
 
 impl fmt::Display for Why {
@@ -81,7 +81,7 @@ impl fmt::Display for Why {
             Why::Steps(steps) => write!(f, "the budget of {steps} steps is used up"),
             Why::Memory(bytes) => write!(f, "the search would need more than {bytes} bytes"),
             Why::Time(timeout) => write!(f, "the time limit of {timeout:?} was reached"),
-            Why::RepeatedInDrain => write!(f, "the order of a `drain` is unknown; enqueue each value once"),
+            Why::DrainOrder => write!(f, "the order within a `drain` is unknown; record each `dequeue`"),
         }
     }
 }

@@ -146,3 +146,10 @@ fn the_library_passes_nothing_that_the_command_doubts() {
     let verdict = check(&History::read(&table, &options).unwrap(), &Options::default());
     assert!(matches!(verdict, Verdict::NotLinearizable(_)), "{verdict:?}");
 }
+
+#[test]
+fn an_array_that_is_cut_off_is_refused() {
+    let events = crate::event_pair("write", "1", "ok", ":value 1");
+    assert!(crate::refused(&format!("[{events}")).starts_with("line 2: the history is cut off"));
+    crate::expect(&format!("[{events}]"), "✓");
+}

@@ -39,7 +39,13 @@ fn expect(text: &str, expected: &str) {
     assert_eq!(if is_linearizable(&read(text)) { "✓" } else { "✗" }, expected, "{text}");
 }
 
+/// Reads a history. Like `synod lin`, this gives an unfamiliar status its most permissive meaning.
 fn read(text: &str) -> History {
+    if let Ok((history, _)) = History::read_with_columns(text, &ReadOptions::default(), Default::default())
+        && !history.tally().doubts().is_empty()
+    {
+        return history;
+    }
     History::read(text, &ReadOptions::default()).unwrap_or_else(|error| panic!("{error}:\n{text}"))
 }
 

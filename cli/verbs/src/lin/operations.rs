@@ -365,7 +365,7 @@ fn find(
     }
 
     let Checked { verdict, reached, .. } = check_how_far(history, &options);
-    if let Verdict::Unknown { why: why @ Why::RepeatedInDrain, .. } = verdict {
+    if let Verdict::Unknown { why: why @ Why::DrainOrder, .. } = verdict {
         return (OperationsVerdict::Nothing(why.to_string()), None);
     }
     (OperationsVerdict::Linearizability(verdict, None), reached)

@@ -54,7 +54,7 @@ impl HistoryBuilder {
         clients: &mut Clients,
     ) -> Result<(), HistoryError> {
         let at = drain.returned.as_ref().ok_or_else(|| unfinished(line))?.at;
-        if at > drain.call && values.len() > 1 {
+        if at > drain.call && !values.is_empty() {
             self.note_overlapped_drain();
         }
 

@@ -6,7 +6,7 @@ use serde::{
     de::{Error, SeqAccess, Visitor},
 };
 
-use crate::{Output, Value};
+use crate::{HistoryError, Output, Value};
 
 /// A JSON value of a field whose type depends on the operation.
 #[derive(Clone, Debug)]
@@ -168,6 +168,18 @@ pub(crate) fn objects(text: &str) -> Option<Objects<'_>> {
     let (first, rest) = start.split_once('\n').unwrap_or((start, ""));
     let is_spread = !first.trim_end().ends_with('}') && !rest.trim().is_empty();
     (start.starts_with('[') || start.starts_with('{') && is_spread).then_some(Objects::new(text))
+}
+
+/// Refuses an array of objects, in JSON or EDN, that ends without its bracket. The missing part may have a
+/// violation.
+pub(crate) fn refuse_cut_array(text: &str) -> Result<(), HistoryError> {
+    let is_array = text.trim_start().strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with('{'));
+    if is_array && text.trim_end().trim_end_matches(',').ends_with('}') {
+        let reason =
+            "the history is cut off before its `]`; add the bracket to check only this part".to_owned();
+        return Err(HistoryError::NeedsOption { line: text.trim_end().lines().count(), reason });
+    }
+    Ok(())
 }
 
 /// Returns the first object of a text, in an array or not.

@@ -118,6 +118,7 @@ impl TransactionHistory {
         declared: Option<KeyColumns>,
     ) -> Result<(Self, Columns), TransactionError> {
         let text = text.trim_start_matches('\u{feff}');
+        crate::format::json::refuse_cut_array(text)?;
         let (history, columns) = if !jsonl::is_recognised(text) && edn::is_recognised(text) {
             edn::read(text, declared)?
         } else {

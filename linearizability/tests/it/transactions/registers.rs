@@ -58,3 +58,15 @@ fn values_may_repeat() {
     let (some, strict) = verdicts(read(1, 2));
     assert!(some.is_violated() && strict.is_violated(), "{some:?} {strict:?}");
 }
+
+#[test]
+fn a_stale_read_is_found_among_too_many_writes_for_a_table_of_pairs() {
+    let serial = |nth: i64, operation| {
+        let call = 10 * nth as u64;
+        Transaction::called(nth as u64, call, [operation]).committed(call + 5)
+    };
+    let writes = (0..3_000).map(|nth| serial(nth, Operation::append("x", nth)));
+    let stale_read = serial(3_000, Operation::read("x", [0.into()]));
+    let history = TransactionHistory::of_registers(writes.chain([stale_read])).unwrap();
+    assert!(check(&history).verdict("strict-serializable".parse().unwrap()).is_violated());
+}
