@@ -67,6 +67,7 @@ pub(crate) fn can_both_be_true(first: &str, second: &str) -> bool {
     // A read has no effect, and the state may change between its replies.
     let is_read = |body: &Value| {
         matches!(body["type"].as_str(), Some("read_ok" | "poll_ok" | "list_committed_offsets_ok"))
+            || body["txn"].as_array().is_some_and(|operations| operations.iter().all(|it| it[0] == "r"))
     };
     match (Outcome::of(first), Outcome::of(second)) {
         (Outcome::Unknown, _) | (_, Outcome::Unknown) | (Outcome::Failed(_), Outcome::Failed(_)) => true,

@@ -122,9 +122,10 @@ impl Clients {
 
     /// Checks that the replies to one request can all be true.
     pub(super) fn compare_replies(&mut self, steps: &StepCache, replies: &[TextId]) -> Result<(), String> {
-        for pair in replies.windows(2) {
-            if !can_both_be_true(steps.text(pair[0]), steps.text(pair[1])) {
-                let [first, second] = [pair[0], pair[1]].map(|body| steps.summarise(body));
+        for (index, &second) in replies.iter().enumerate() {
+            let contradicts = |first: &&TextId| !can_both_be_true(steps.text(**first), steps.text(second));
+            if let Some(&first) = replies[..index].iter().find(contradicts) {
+                let [first, second] = [first, second].map(|body| steps.summarise(body));
                 let message = format!("{CONTRADICTORY_REPLIES}: a request got {first}, and then {second}");
                 self.violations.push((message.clone(), self.test.property_of(CONTRADICTORY_REPLIES)));
                 return Err(message);

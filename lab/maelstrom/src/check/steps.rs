@@ -202,8 +202,10 @@ impl StepCache {
             let mut body = serde_json::from_str::<Value>(&body).map_err(|_| bad("is not JSON".into()))?;
             body.sort_all_objects();
             // The network keeps no order, so the order of a step's messages must not count as a difference.
-            let key = format!("{dest} {body}");
-            sent.insert(sent.partition_point(|(other, _, _)| *other < key), (key, dest, body));
+            // Replies to one request keep theirs, because a client takes the first.
+            let is_reply = dest.starts_with('c');
+            let key = format!("{dest} {}", if is_reply { &body["in_reply_to"] } else { &body });
+            sent.insert(sent.partition_point(|(other, _, _)| *other <= key), (key, dest, body));
         }
         for (_, dest, body) in sent {
             self.route(&name, &dest, body, &mut outcome)?;

@@ -222,6 +222,7 @@ fn two_replies_to_one_request_must_agree() {
     let also_refuses = |node: &mut NodeStep| {
         isolated_server(node);
         if node.kind() == "write" {
+            node.reply(json!({"type": "error", "code": 0}));
             node.reply(json!({"type": "error", "code": error_code::PRECONDITION_FAILED}));
         }
     };
