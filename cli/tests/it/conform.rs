@@ -20,6 +20,13 @@ fn an_answer_with_another_value_is_rejected_at_its_step() {
     write_file(&dir, "edited.jsonl", edited);
     let printed = prints(&dir, "conform edited.jsonl", 1);
     assert_snapshot!(printed, @r#"REJECTED at step 494, after 318 actions: n2 answers c8#2 with {"value":7}, but {"value":null} is expected"#);
+
+    write_file(
+        &dir,
+        "edited.jsonl",
+        trace.replace(r#""request":{"put":{"key":"#, r#""request":{"put":{"key":1"#),
+    );
+    has(&prints(&dir, "conform edited.jsonl", 1), "which its client did not send");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //! The spec sees only events, received messages, and each node's view (the part of its state that traces
 //! record). The audit also checks that:
 //!
-//! - every received message or response was really sent;
+//! - every received message, request or response was really sent;
 //! - the records that a node wrote to its disk add up to the state in its view;
 //! - the responses to clients are correct, according to the algorithm's [`Judge`].
 use std::{
@@ -84,6 +84,8 @@ pub(super) struct Audit<A: Conforms> {
     requests: Requests<A::Node>,
     /// The digests of all messages with their senders and addressees, and of all results with their calls.
     sent_digests: BTreeSet<u64>,
+    /// The digests of each call's requests. A trace of real nodes has no steps of clients, and so none.
+    called: BTreeMap<(ClientId, u64), Vec<u64>>,
     /// Byzantine nodes may send anything, and the checker does not see their effects.
     pub(super) liars: Liars,
 }
@@ -133,6 +135,7 @@ impl<A: Conforms> Default for Audit<A> {
             disks: BTreeMap::new(),
             requests: BTreeMap::new(),
             sent_digests: BTreeSet::new(),
+            called: BTreeMap::new(),
             liars: Liars::default(),
         }
     }
@@ -158,6 +161,10 @@ impl<A: Conforms> Audit<A> {
                 format_call(*caller)
             );
             return Err(Breach::Contract(why));
+        }
+
+        if let StepKind::Called { caller, request, .. } = &step.what {
+            self.called.entry((caller.client, caller.number)).or_default().push(digest(&**request));
         }
 
         let Place::Node(id) = step.place else { return Ok(()) };
@@ -217,6 +224,17 @@ impl<A: Conforms> Audit<A> {
                 return Err(Breach::Contract(why));
             }
             Input::Request(caller, request) => {
+                if let Some(sent) = self.called.get(&(caller.client, caller.number))
+                    && !sent.contains(&digest(request))
+                {
+                    let why = format!(
+                        "handles {} for {}, which its client did not send",
+                        short_json(request),
+                        format_call(*caller)
+                    );
+                    return Err(Breach::Contract(why));
+                }
+
                 let asked = self.requests.entry((caller.client, caller.number)).or_default();
                 if !asked.contains(request) {
                     asked.push(request.clone());
