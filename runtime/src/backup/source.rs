@@ -99,6 +99,12 @@ impl Source {
         self.replay(&mut RefuseRecords).is_ok()
     }
 
+    /// Returns the nodes of the cluster that this one had heard of, and itself.
+    #[doc(hidden)]
+    pub fn known_nodes(&self) -> impl Iterator<Item = u32> {
+        self.manifest.lineage.nodes()
+    }
+
     /// Returns whether the two are known to be of different clusters, which may have the same name.
     #[doc(hidden)]
     pub fn is_foreign_to(&self, other: &Source) -> bool {

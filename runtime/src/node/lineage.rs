@@ -41,6 +41,10 @@ impl Lineage {
         }
     }
 
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = u32> {
+        self.0.keys().copied()
+    }
+
     pub(super) fn disk(&self, node: u32) -> Option<u64> {
         self.0.get(&node).map(|(disk, _)| *disk)
     }

@@ -1,5 +1,6 @@
 //! `synod admin backup` and `synod admin restore`.
 use std::{
+    collections::BTreeSet,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -30,11 +31,11 @@ Examples:
   # Restore all nodes on this machine
   synod admin restore monday.backup --config new.toml
 
-  # Restore n2 from a surviving data folder
-  synod admin restore old/n3 --config new.toml --id 2
+  # Restore from the newest data folder of the old cluster
+  synod admin restore old/n1 old/n2 old/n3 --config new.toml
 
-  # Restore from the newer of these folders
-  synod admin restore old/n1 old/n3 --config new.toml
+  # Restore n2 from the only folder that has survived
+  synod admin restore old/n3 --allow-data-loss --config new.toml --id 2
 
 The config needs a name that no cluster has had, and may have other nodes. Restore all nodes from the same \
 source before you start any.";
@@ -59,6 +60,10 @@ pub(super) enum Task {
         /// Only verify the source, and print a summary of it
         #[arg(long, conflicts_with = "id")]
         check: bool,
+        /// Restore from data folders although those of other nodes are missing. Writes that only those
+        /// have are lost
+        #[arg(long)]
+        allow_data_loss: bool,
     },
 }
 
@@ -69,7 +74,12 @@ pub(super) fn execute(task: &Task, config: &ConfigArg, timeout: Duration) -> Res
             [path] => _ = salvage(&Source::open(path)?, path)?,
             _ => _ = newest(paths)?,
         },
-        Task::Restore { source: paths, id, .. } => restore(paths, config, id)?,
+        Task::Restore { source: paths, id, allow_data_loss, .. } => {
+            if !allow_data_loss {
+                refuse_missing_folders(paths)?;
+            }
+            restore(paths, config, id)?;
+        }
     }
     Ok(Exit::Holds)
 }
@@ -211,6 +221,30 @@ fn refuse_if_damaged(source: &Source) -> Result<(), Failure> {
     })
 }
 
+/// Any node may have been the last leader, and so be the only one that has an acknowledged write.
+fn refuse_missing_folders(paths: &[PathBuf]) -> Result<(), Failure> {
+    let mut named = BTreeSet::new();
+    let mut known = BTreeSet::new();
+    for path in paths {
+        let source = Source::open(path)?;
+        if source.taken.is_none() {
+            named.insert(source.identity.node);
+            known.extend(source.known_nodes());
+        }
+    }
+
+    let missing = match known.difference(&named).next() {
+        Some(node) => format!("n{node}"),
+        // A folder of an early release lists no other nodes.
+        None if named.len() == 1 => "another node".to_owned(),
+        None => return Ok(()),
+    };
+    Err(Failure::usage(anyhow!(
+        "the folder of {missing} may have acknowledged writes that these sources lack. Name the folders of all nodes, or pass \
+         --allow-data-loss if the others are gone"
+    )))
+}
+
 fn restore(paths: &[PathBuf], config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failure> {
     let config = config_arg.read()?;
     let path = newest(paths)?;
@@ -233,11 +267,6 @@ fn restore(paths: &[PathBuf], config_arg: &ConfigArg, ids: &[u32]) -> Result<(),
 
     for member in ids.iter().filter_map(|id| config.member(*id)) {
         println!("{} is the data folder of {} of {}", member.data.display(), member.id, config.name);
-    }
-    if source.taken.is_none() && paths.len() == 1 {
-        println!(
-            "A single folder lacks the writes that were acknowledged without its node. Given several, this command takes the newest."
-        );
     }
     let start = format!("{} node {name} --id N --config {}", program(), shell_quote(&place));
     println!("When all nodes are restored from this source, start each: {start}");

@@ -122,9 +122,10 @@ fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
     let refusal = old.fails("admin backup last.backup --timeout 100ms", 10);
     has(&refusal, "takes the data folder of a stopped node");
     old.kill(&[3]);
-    has(&old.fails("admin restore n3", 2), "the name of the old cluster");
+    has(&old.fails("admin restore n3", 2), "the folder of n1 may have acknowledged writes");
+    has(&old.fails("admin restore n3 --allow-data-loss", 2), "the name of the old cluster");
     old.write_edited_config("same-folders.toml", "majority", "second");
-    has(&old.fails("admin restore n3 --config same-folders.toml", 2), "n1 is not empty");
+    has(&old.fails("admin restore n3 --allow-data-loss --config same-folders.toml", 2), "n1 is not empty");
 
     let mut new = Nodes::new("second", "raft", 3, "");
     // The new cluster takes the old addresses, so that the surviving n3 can reach it.
@@ -134,7 +135,7 @@ fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
     new.configure(3, "election_timeout = \"1s..2s\"");
     let before = files(&old.path("n3"));
     for id in [1, 2] {
-        new.prints(&format!("admin restore ../nodes-majority/n3 --id {id}"));
+        new.prints(&format!("admin restore ../nodes-majority/n3 --allow-data-loss --id {id}"));
     }
     assert!(before == files(&old.path("n3")), "the source is not changed");
     new.start(&[1, 2], "");
@@ -252,7 +253,7 @@ fn single_folders_of_the_first_release_are_restored_and_a_master_is_refused() {
         let folders = own("tests/data-folders").join(algorithm);
         copy(&folders.join("n1"), &new.path("old"));
         fs::copy(folders.join("keys.txt"), new.path("keys.txt")).expect("it is there");
-        new.prints("admin restore old");
+        new.prints("admin restore old --allow-data-loss");
         new.start(&[1], "");
         let client = &mut new.client();
         for (key, value) in new.keys() {
@@ -261,10 +262,10 @@ fn single_folders_of_the_first_release_are_restored_and_a_master_is_refused() {
     }
     let mut new = Nodes::new("from-format-1-chain", "chain", 4, SLOW_FAILURE_DETECTION);
     copy(&own("tests/data-folders/chain"), &new.path("old"));
-    has(&new.fails("admin restore old/n4", 2), "it belongs to a master");
+    has(&new.fails("admin restore old/n4 --allow-data-loss", 2), "it belongs to a master");
     // The first tail has lost its folder before its first start, so it must not answer before it has
     // rejoined.
-    new.prints("admin restore old/n2 --id 1,2,4");
+    new.prints("admin restore old/n2 --allow-data-loss --id 1,2,4");
     new.start(&[1, 2], "");
     new.start(&[3], "--replaced-disk 1");
     new.start(&[4], "");
@@ -282,7 +283,7 @@ fn a_backup_and_a_folder_of_0_1_3_are_restored() {
             .expect("it is written");
         fs::copy(new.path("old/keys.txt"), new.path("keys.txt")).expect("it is there");
 
-        new.prints(&format!("admin restore {source}"));
+        new.prints(&format!("admin restore {source} --allow-data-loss"));
         new.start(&[1], "");
         assert_eq!(new.keys().len(), 30);
         let client = &mut new.client();
