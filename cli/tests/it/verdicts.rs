@@ -52,8 +52,8 @@ fn what_was_asked_for_and_not_checked_is_inconclusive() {
     the fault torn was never injected; make the run longer, or try another seed
     Linearizability was not checked, because no call was answered; make the run longer
     rule 1 of the scenario injected no fault: its trigger never occurred, or no node matched it
-    load.script names n9, and the nodes are n1 to n7; correct it
-    load.script names n9, and the nodes are n1 to n7; correct it
+    load.script names n9, which the cluster lacks; correct it, or add nodes
+    load.script names n9, which the cluster lacks; correct it, or add nodes
     none of the 2 seeds could be checked: in seed 0, the run reached its limit of steps at 0.170s; look for retries or timers that multiply, or raise the setting max_steps
     no seed checked Bounded Detection: in seed 2, no member stayed down until a probe of it failed; run more seeds, or remove that cause
     no seed injected the fault bit-rot; run more seeds, or leave it out if the cluster cannot tolerate it

@@ -147,8 +147,9 @@ pub fn unknown_node(config: &Config) -> Option<String> {
         let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
         let highest_node_id = config.nodes_and_twins();
         if let Some(node) = named_nodes.find(|node| !(1..=highest_node_id.into()).contains(node)) {
-            let nodes = config.nodes;
-            return Some(format!("load.{name} names n{node}, and the nodes are n1 to n{nodes}; correct it"));
+            return Some(format!(
+                "load.{name} names n{node}, which the cluster lacks; correct it, or add nodes"
+            ));
         }
     }
     None

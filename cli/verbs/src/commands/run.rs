@@ -252,7 +252,7 @@ fn rerun_and_record(
     Ok(spans)
 }
 
-/// Names a fault that the user has asked for, and that the run did not inject.
+/// Names a fault or a node that the user has asked for, and that the run did not have.
 fn missing_fault(
     args: &RunArgs,
     options: &Options,
@@ -267,15 +267,16 @@ fn missing_fault(
             "rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"
         ));
     }
+    if let Some(why) = synod_lab_core::settings::unknown_node(config) {
+        return Some(why);
+    }
     // As in a sweep, the seed then draws only some of the listed faults.
     if args.swarm {
         return None;
     }
-    if let Some(why) = synod_lab_core::settings::unknown_node(config) {
-        return Some(why);
-    }
 
-    let required = faults::required(options.faults.as_deref().unwrap_or_default(), &options.set);
+    let required =
+        faults::required(options.faults.as_deref().unwrap_or_default(), options.scenario(), &options.set);
     let missing = required.into_iter().find(|fault| !faults::happened(*fault, &run.counts))?;
     Some(format!("the fault {} was never injected; make the run longer, or try another seed", missing.name()))
 }

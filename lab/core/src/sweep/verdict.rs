@@ -62,9 +62,12 @@ impl Options {
 
         if has_many_seeds {
             let listed = if self.faults == subject.faults { &[][..] } else { &self.faults };
-            required.extend(faults::required(listed, &self.overrides.set).into_iter().map(Required::Fault));
-            required.extend(self.unknown_node(subject).map(Required::Node));
+            let scenario = self.overrides.scenario.as_ref().map(|(_, scenario)| scenario);
+            required.extend(
+                faults::required(listed, scenario, &self.overrides.set).into_iter().map(Required::Fault),
+            );
         }
+        required.extend(self.unknown_node(subject).map(Required::Node));
         if self.faults.contains(&Fault::Wipe) && !can_lose_a_disk(subject) {
             required.insert(Required::Fault(Fault::Wipe));
         }

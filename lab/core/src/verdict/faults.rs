@@ -1,16 +1,17 @@
 //! A fault that the user asks for is a part of the question, so a test in which it never occurs is
 //! inconclusive.
-use synod_simulator::{Counts, Fault, Override};
+use synod_simulator::{Counts, Fault, Override, Scenario};
 
 /// Returns the faults that must occur: those of a user's list, and those that a setting such as
 /// `nemesis.crash` schedules. `all` asks for a mix, and not for each class.
-pub fn required(listed: &[Fault], set: &[Override]) -> Vec<Fault> {
+pub fn required(listed: &[Fault], scenario: Option<&Scenario>, set: &[Override]) -> Vec<Fault> {
     let is_mix = Fault::DEFAULT.iter().all(|fault| listed.contains(fault));
     let is_named = |fault: &Fault| !is_mix || !Fault::DEFAULT.contains(fault);
     let mut required: Vec<Fault> = listed.iter().copied().filter(is_named).collect();
 
     for fault in Fault::scheduled() {
-        match set.iter().rfind(|(name, _)| *name == format!("nemesis.{fault}")) {
+        let mut settings = scenario.into_iter().flat_map(|scenario| &scenario.knobs).chain(set);
+        match settings.rfind(|(name, _)| *name == format!("nemesis.{fault}")) {
             Some((_, schedule)) if schedule.trim() == "none" => required.retain(|other| *other != fault),
             Some(_) => required.push(fault),
             None => {}

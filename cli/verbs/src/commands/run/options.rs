@@ -86,7 +86,7 @@ impl Options {
         Options { seed, ..self.clone() }
     }
 
-    fn scenario(&self) -> Option<&Scenario> {
+    pub(super) fn scenario(&self) -> Option<&Scenario> {
         self.scenario.as_ref().map(|(_, scenario)| scenario)
     }
 
