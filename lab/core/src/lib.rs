@@ -33,6 +33,7 @@ pub mod load;
 mod strategy;
 pub mod meter;
 pub mod series;
+mod executions;
 pub mod promise;
 mod monitor;
 mod confirmed_reads;

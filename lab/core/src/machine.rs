@@ -19,7 +19,6 @@ use crate::{Entry, ModelCheck, explore::Explored, readable};
 pub(crate) mod checks;
 #[doc(hidden)]
 pub use checks::{MachineChecks, check_snapshot, check_state};
-pub(crate) mod executions;
 mod invariants;
 #[doc(hidden)]
 pub use invariants::{ApplicationInvariants, PropertyNames};

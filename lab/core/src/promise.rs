@@ -45,7 +45,7 @@ pub struct Promise<N: Node> {
     /// The anomalies that are counted instead of failing the run.
     pub(crate) expected_anomalies: &'static [&'static str],
     pub(crate) large_values: Option<LargeValues<N>>,
-    pub(crate) record_executions: Option<crate::machine::executions::Record<N>>,
+    pub(crate) record_executions: Option<crate::executions::Record<N>>,
 }
 
 /// The checker of a promise.

@@ -138,23 +138,6 @@ impl Settings {
     }
 }
 
-/// Says that the workload names a node which the cluster lacks, because that part of it tests nothing.
-pub fn unknown_node(config: &Config) -> Option<String> {
-    // Only the algorithm can parse its workload parameters, so any word such as `n7` counts as the name of a
-    // node.
-    for (name, value) in &config.load {
-        let words = value.split(|c: char| !c.is_alphanumeric());
-        let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
-        let highest_node_id = config.nodes_and_twins();
-        if let Some(node) = named_nodes.find(|node| !(1..=highest_node_id.into()).contains(node)) {
-            return Some(format!(
-                "load.{name} names n{node}, which the cluster lacks; correct it, or add nodes"
-            ));
-        }
-    }
-    None
-}
-
 /// Returns warnings about settings that cannot do what they say. `set` has those of the command line, and
 /// `config` is the result.
 pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {

@@ -77,7 +77,7 @@ fn a_model_check_follows_its_options() {
     let incomplete = check("requests=2,timers=1").client([Ask::Put(7), Ask::Put(8)]).max_states(5).run();
     crate::assert_says(&incomplete.expect_err("it is cut off"), &["exhaustive to depth 1 (5 states)"]);
     assert_snapshot!(headline(check("crashes=1").run()), @"✗ Up violated: n1 is down");
-    assert_snapshot!(headline(check("").run()), @"the model check is inconclusive: no node sends a message when it starts, so allow `timers` or `requests` in the budget");
+    assert_snapshot!(check("").run().expect("nothing is violated").expect("it has a note"), @"cargo test options::a_model_check_follows_its_options: warning: this check tests almost nothing: no node sends a message when it starts, and the budget has neither `timers` nor `requests`");
     // The start state is the only state of this check.
     assert_snapshot!(headline(check("").nodes(4).run()), @"✗ Small violated: n4 is up");
     assert_snapshot!(headline(check("").nodes(0).run()), @"a model check of three takes 1 to 32 nodes, not 0");

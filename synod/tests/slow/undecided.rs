@@ -4,10 +4,11 @@ use synod_lab::explore::Options;
 
 use crate::{Ask, Register, Server};
 
-/// The register, with a checker that gives up on two answers, and rejects `WRONG` or more.
-struct Unsure<const WRONG: usize = 3>;
+/// The register, with a checker that gives up on two answers, and rejects three. With `ONLY_UNTIMED`, it gives
+/// up on the histories of untimed runs instead, whose calls begin at whole milliseconds.
+struct Unsure<const ONLY_UNTIMED: bool = false>;
 
-impl<const WRONG: usize> Algorithm for Unsure<WRONG> {
+impl<const ONLY_UNTIMED: bool> Algorithm for Unsure<ONLY_UNTIMED> {
     type Node = Server;
     const NAME: &'static str = "unsure";
 
@@ -16,7 +17,7 @@ impl<const WRONG: usize> Algorithm for Unsure<WRONG> {
     }
 }
 
-impl<const WRONG: usize> Simulated for Unsure<WRONG> {
+impl<const ONLY_UNTIMED: bool> Simulated for Unsure<ONLY_UNTIMED> {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Ask {
         Register::request(client, nth, draws)
     }
@@ -27,7 +28,11 @@ impl<const WRONG: usize> Simulated for Unsure<WRONG> {
             "Few Answers",
             |calls| match calls.iter().filter(|call| call.returned.is_some()).count() {
                 0 | 1 => Judged::Kept(String::new()),
-                answers if answers < WRONG => Judged::Undecided("the solver is missing".to_owned()),
+                _ if ONLY_UNTIMED && calls.iter().all(|call| call.called.0 % 1_000_000 == 0) => {
+                    Judged::Undecided("it has no times".to_owned())
+                }
+                _ if ONLY_UNTIMED => Judged::Kept(String::new()),
+                2 => Judged::Undecided("the solver is missing".to_owned()),
                 _ => Judged::Broken("a third answer".to_owned()),
             },
             |_| serde_json::Value::Null,
@@ -58,10 +63,9 @@ fn one_undecided_seed_fails_a_sweep() {
 
 #[test]
 fn an_undecided_untimed_run_fails_a_sweep() {
-    // The timed run makes one call, and so has a verdict.
-    let sweep =
-        Sweep::of::<Unsure<1_000>>(crate::test("untimed")).set("operations", 1).set("liveness.operations", 0);
-    crate::assert_says(&sweep.seeds(0..5).expect_err("it is undecided"), &["an untimed run's history"]);
+    let sweep = Sweep::of::<Unsure<true>>(crate::test("untimed")).set("liveness.operations", 0);
+    let report = sweep.seeds(0..5).expect_err("it is undecided");
+    crate::assert_says(&report, &["an untimed run's history got no verdict: it has no times"]);
 }
 
 /// The primary resends a lost copy only at a timeout, so only a larger budget leads to a second answer.

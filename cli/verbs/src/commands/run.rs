@@ -267,7 +267,7 @@ fn missing_fault(
             "rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"
         ));
     }
-    if let Some(why) = synod_lab_core::settings::unknown_node(config) {
+    if let Some(why) = faults::unknown_node(config) {
         return Some(why);
     }
     // As in a sweep, the seed then draws only some of the listed faults.

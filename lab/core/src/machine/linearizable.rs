@@ -12,8 +12,8 @@ use synod_protocol::{
     ClientCall, StateMachine, host::HostedReplica, replica::Replica, weight as estimated_bytes,
 };
 
-use super::{checks::quoted, executions::Executions};
-use crate::{Promise, promise::Judged, readable};
+use super::checks::quoted;
+use crate::{Promise, executions::Executions, promise::Judged, readable};
 
 /// The step limit of the search. Each step copies the state, so the limit is lower than that for a register.
 const MAX_STEPS: u64 = 2_000_000;

@@ -12,7 +12,6 @@ use super::{Options, coverage::Coverage, goal_of_rule, tally::Tally, untimed::wh
 use crate::{
     draw::draw,
     load::SEARCH_PREFIX,
-    settings,
     styles::count,
     subject::Subject,
     verdict::{BEHAVES_AS_DECLARED, CONFIRMED_READS, faults, tolerance_allows_wipe},
@@ -87,7 +86,7 @@ impl Options {
     fn unknown_node(&self, subject: &Subject) -> Option<String> {
         let mut why = None;
         for seed in self.seeds.of(None).take(SEEDS_FOR_ALL_SIZES) {
-            why = Some(settings::unknown_node(&draw(subject, seed, &self.faults, &self.overrides))?);
+            why = Some(faults::unknown_node(&draw(subject, seed, &self.faults, &self.overrides))?);
         }
         why
     }

@@ -129,8 +129,9 @@ pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Res
 
     let has_inputs = budget.timers > 0 || budget.requests > 0 || !check.scope.opening.is_empty();
     if !has_inputs && is_idle::<A>(&check.scope, test, &memory)? {
-        let why = "no node sends a message when it starts, so allow `timers` or `requests` in the budget";
-        return Err(format!("the model check is inconclusive: {why}"));
+        let why =
+            "no node sends a message when it starts, and the budget has neither `timers` nor `requests`";
+        notes.push(format!("warning: this check tests almost nothing: {why}"));
     }
 
     let notes = notes.into_iter().map(|note| format!("{}: {note}", test.command()));

@@ -21,8 +21,8 @@ use synod_simulator::{
 
 use super::{FailingRun, HISTORIES_ARE_DECIDED};
 use crate::{
+    executions::Executions,
     load::{Load, take_size},
-    machine::executions::Executions,
     simulated::{Invariants, Simulated},
     verdict::{
         CLIENTS, HistoryVerdict, UntimedChecker, algorithm_survives_wipe, history_verdict, is_about_time,

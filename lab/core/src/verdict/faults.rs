@@ -1,6 +1,6 @@
-//! A fault that the user asks for is a part of the question, so a test in which it never occurs is
+//! A fault or a node that the user asks for is a part of the question, so a test in which it never occurs is
 //! inconclusive.
-use synod_simulator::{Counts, Fault, Override, Scenario};
+use synod_simulator::{Config, Counts, Fault, Override, Scenario};
 
 /// Returns the faults that must occur: those of a user's list, and those that a setting such as
 /// `nemesis.crash` schedules. `all` asks for a mix, and not for each class.
@@ -55,4 +55,21 @@ pub fn happened(fault: Fault, counts: &Counts) -> bool {
         _ => 0,
     };
     times > 0
+}
+
+/// Says that the workload names a node which the cluster lacks, because that part of it tests nothing.
+pub fn unknown_node(config: &Config) -> Option<String> {
+    // Only the algorithm can parse its workload parameters, so any word such as `n7` counts as the name of a
+    // node.
+    for (name, value) in &config.load {
+        let words = value.split(|c: char| !c.is_alphanumeric());
+        let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
+        let highest_node_id = config.nodes_and_twins();
+        if let Some(node) = named_nodes.find(|node| !(1..=highest_node_id.into()).contains(node)) {
+            return Some(format!(
+                "load.{name} names n{node}, which the cluster lacks; correct it, or add nodes"
+            ));
+        }
+    }
+    None
 }

@@ -48,7 +48,7 @@ impl<N: Node> Executions<N> {
 }
 
 impl<N: HostedReplica> Executions<N> {
-    pub(super) fn record(&mut self, node: &N, at: Time) {
+    pub(crate) fn record(&mut self, node: &N, at: Time) {
         match node.progress().position {
             Some(position) if position > self.position => self.position = position,
             _ => return,
