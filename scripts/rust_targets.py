@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-# conda-forge lacks some targets for the version that rust-toolchain.toml names.
+# conda-forge lacks these targets for the version that rust-toolchain.toml names, so Cargo must ignore `rust-version`.
 CONDA_RUST = "1.96.0"
 CONDA_FOLDER = ROOT / "target/rust"
 

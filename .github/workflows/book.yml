@@ -23,6 +23,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v7
       - run: rustup toolchain install --no-self-update
       - run: scripts/book --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --revision "$GITHUB_SHA"
       # The image has Chrome. The test replays an export with a program that has Raft alone.

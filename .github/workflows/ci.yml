@@ -15,11 +15,15 @@ concurrency:
 
 jobs:
   ci:
-    # The image has rustup, a C compiler, Git, Java, Python and Go, which .ci/run needs.
+    # The image has rustup, a C compiler, Git and Java, which .ci/run needs.
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: lab/maelstrom/go/go.mod
       - run: .ci/run

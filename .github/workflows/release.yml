@@ -18,7 +18,7 @@ jobs:
         include:
           # The program for Linux needs a glibc as new as that of its builder. Debian 12 has an older one than the runner.
           - os: ubuntu-24.04
-            container: rust:1.95-bookworm
+            container: python:3.15-bookworm
     runs-on: ${{ matrix.os }}
     container: ${{ matrix.container || '' }}
     timeout-minutes: 120
@@ -29,16 +29,16 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      # The runner's Python needs the runner's glibc, and the checkout belongs to the runner's user. The tests need a browser.
+      # The container lacks rustup, and the checkout belongs to the runner's user. The tests need a browser.
       - if: matrix.container
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends python-is-python3 python3-venv chromium fonts-dejavu-core
+          apt-get install --yes --no-install-recommends chromium fonts-dejavu-core
+          curl --proto '=https' --silent --show-error --fail https://sh.rustup.rs | sh -s -- -y --default-toolchain none
+          echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - if: ${{ !matrix.container }}
         uses: actions/setup-python@v7
-        with:
-          python-version: "3.11"
       - run: rustup toolchain install --no-self-update
       - run: python scripts/release
       - run: python scripts/release-e2e

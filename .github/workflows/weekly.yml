@@ -14,7 +14,6 @@ concurrency:
 
 jobs:
   all:
-    # The image has what .ci/run needs.
     runs-on: ubuntu-24.04
     # GitHub allows no more, so each of the longest steps has a job of its own.
     timeout-minutes: 360
@@ -31,5 +30,9 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: lab/maelstrom/go/go.mod
       - run: rustup toolchain install --no-self-update
       - run: .ci/run --all ${{ matrix.steps }}

@@ -142,7 +142,7 @@ class Server:
     def is_up(self):
         try:
             self.api("services")
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return False
         # The query API may be up before the receiver is.
         host = urllib.parse.urlsplit(self.otlp)

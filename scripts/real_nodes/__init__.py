@@ -8,12 +8,10 @@ import subprocess
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
-
-T = TypeVar("T")
 
 
 class Missing(Exception):
@@ -58,7 +56,7 @@ def free_ports(offsets: Sequence[int]) -> int:
     raise Missing("loopback has no free ports")
 
 
-def wait_for(what: str, get: Callable[[], T | None], seconds: float = 30) -> T:
+def wait_for[T](what: str, get: Callable[[], T | None], seconds: float = 30) -> T:
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         if value := get():

@@ -266,8 +266,8 @@ impl<'ast> Visit<'ast> for Finder<'_> {
     }
 
     fn visit_arm(&mut self, arm: &'ast Arm) {
-        if let Some((_, guard)) = &arm.guard {
-            self.condition(guard);
+        if let syn::Pat::Guard(guarded) = &arm.pat {
+            self.condition(&guarded.guard);
         }
         if matches!(*arm.body, Expr::Call(_) | Expr::MethodCall(_) | Expr::Assign(_)) {
             self.statement(bytes(&arm.body), &arm.body);

@@ -83,10 +83,10 @@ fn function(
     let parameter = |input: &FnArg| match input {
         FnArg::Receiver(receiver) => Parameter {
             name: Some("self".into()),
-            is_mutable: receiver.reference.is_none() && receiver.mutability.is_some(),
-            ty: match receiver.reference {
-                Some(_) => text[bytes(receiver)].replace("self", "Self"),
-                None => "Self".into(),
+            is_mutable: receiver.mutability.is_some(),
+            ty: match receiver.kind {
+                syn::ReceiverKind::Reference(..) => text[bytes(receiver)].replace("self", "Self"),
+                _ => "Self".into(),
             },
         },
         FnArg::Typed(typed) => {

@@ -24,7 +24,7 @@ fn the_page_is_fresh() {
         assert!(
             written == *made,
             "docs/{name} is stale, from line {} on: make it anew with `cargo x comparison`",
-            line.map_or(written.lines().count().min(made.lines().count()), |line| line) + 1
+            line.unwrap_or(written.lines().count().min(made.lines().count())) + 1
         );
     }
 }

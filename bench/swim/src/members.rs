@@ -41,7 +41,7 @@ impl Ours {
         for effect in self.1.drain() {
             match effect {
                 Effect::Send(to, packet) => {
-                    outputs.packets.push((to.0, postcard::to_allocvec(&packet).expect("it can be encoded")));
+                    outputs.packets.push((to.0, postcard::to_vec(&packet).expect("it can be encoded")));
                 }
                 Effect::SetTimer(timer, after) => outputs.timers.push((after.start, timer)),
                 _ => {}

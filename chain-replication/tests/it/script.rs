@@ -38,7 +38,7 @@ impl Call {
 impl Stage {
     /// What clients were told since the last command.
     fn take_answers(&mut self) -> Vec<(Caller, Answer<Output>)> {
-        let answers: Vec<_> = self.cluster.answers.drain(..).collect();
+        let answers = std::mem::take(&mut self.cluster.answers);
         for (caller, answer) in &answers {
             let call = self.calls.iter_mut().find(|call| call.is(caller) && call.answered.is_none());
             if let (Some(call), Answer::Done(output)) = (call, answer) {

@@ -85,7 +85,7 @@ fn open_bytes<T: Serialize + DeserializeOwned + PartialEq + Debug>(name: &str) -
         Vec::from_iter((0..digits.len()).step_by(2).map(byte))
     });
     let value: T = postcard::from_bytes(&in_postcard).expect(name);
-    assert_eq!(postcard::from_bytes::<T>(&postcard::to_allocvec(&value).expect(name)).expect(name), value);
+    assert_eq!(postcard::from_bytes::<T>(&postcard::to_vec(&value).expect(name)).expect(name), value);
     assert_eq!(codec::read_compact::<T>(&compact).expect(name), value);
     let mut written = Vec::new();
     codec::write_compact(&mut written, &value);

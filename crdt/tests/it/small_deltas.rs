@@ -90,7 +90,7 @@ fn a_returning_peer_gets_only_what_it_lacks() -> Result<(), CrdtError> {
     let (views, files) = (server.views.add(ANNA, -1)?, server.files.put(ANNA, 1, 2, ())?);
     let missed = Folder { note: Note { text, tags }, views, files, ..Folder::default() };
 
-    let question = postcard::to_allocvec(&phone.document_version()).expect("plain data");
+    let question = postcard::to_vec(&phone.document_version()).expect("plain data");
     let answer = server.delta_since(&postcard::from_bytes(&question).expect("it was just written"));
     assert_eq!(answer, joined(&missed, &cover));
     assert_eq!(phone.new_part_of(&server), missed);

@@ -2,7 +2,7 @@
 use std::collections::HashSet;
 
 use insta::assert_snapshot;
-use postcard::{from_bytes, to_allocvec};
+use postcard::{from_bytes, to_vec};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::json;
 use synod_crdt::{
@@ -174,7 +174,7 @@ fn a_replica_refuses_a_new_field_of_its_document() {
 fn a_positional_format_refuses_other_fields() {
     let [untagged, tagged] = untagged_and_tagged();
     for new in [&untagged, &tagged] {
-        let bytes = to_allocvec(new).expect("plain data");
+        let bytes = to_vec(new).expect("plain data");
         assert_eq!(from_bytes::<Tasks<NewTask>>(&bytes).as_ref(), Ok(new));
         from_bytes::<Tasks<OldTask>>(&bytes).expect_err("the tags would read as the context");
     }
@@ -185,11 +185,11 @@ fn a_positional_format_refuses_other_fields() {
         todo: Causal<AddWinsSet<u8>>,
     }
     lattice!(saved OldLists { todo });
-    let bytes = to_allocvec(&Lists::default()).expect("plain data");
+    let bytes = to_vec(&Lists::default()).expect("plain data");
     from_bytes::<OldLists>(&bytes).expect_err("the last field would be dropped");
 
     // Two empty fields look like an empty context.
-    let bytes = to_allocvec(&Causal::<Three>::default()).expect("plain data");
+    let bytes = to_vec(&Causal::<Three>::default()).expect("plain data");
     from_bytes::<Causal<EnableWinsFlag>>(&bytes).expect_err("the end mark is missing");
 }
 
@@ -204,14 +204,8 @@ macro_rules! states_with {
         tree.put(ANNA, 1_u8, 0, $value).expect("an update");
         let _ = two_phase.add($value);
         set.update(ANNA, |set, dot| set.add($value, dot)).expect("an update");
-        [
-            to_allocvec(&register),
-            to_allocvec(&list),
-            to_allocvec(&tree),
-            to_allocvec(&two_phase),
-            to_allocvec(&set),
-        ]
-        .map(|bytes| bytes.expect("plain data"))
+        [to_vec(&register), to_vec(&list), to_vec(&tree), to_vec(&two_phase), to_vec(&set)]
+            .map(|bytes| bytes.expect("plain data"))
     }};
 }
 
@@ -257,10 +251,10 @@ fn a_positional_format_takes_a_hash_set_in_any_order_and_refuses_a_longer_tuple_
 
     let mut new = New::default();
     new.1.write(ANNA, Vec::from_iter(0..50)).expect("an update");
-    let bytes = to_allocvec(&new).expect("plain data");
+    let bytes = to_vec(&new).expect("plain data");
     assert_eq!(from_bytes(&bytes).as_ref(), Ok(&new));
     from_bytes::<Old>(&bytes).expect_err("the last field would be dropped");
-    from_bytes::<LastWriterWins<HashSet<u8>>>(&to_allocvec(&new.1).expect("plain data"))
+    from_bytes::<LastWriterWins<HashSet<u8>>>(&to_vec(&new.1).expect("plain data"))
         .expect("the same elements");
 }
 
@@ -274,7 +268,7 @@ fn the_marks_fit_the_first_field_and_are_no_unknown_fields() {
     lattice!(saved Note { title });
 
     // An option's tag has one byte in bincode too, so only such a mark lets its unmarked data be read.
-    assert_eq!(to_allocvec(&Note::default()).expect("plain data")[..2], [u8::MAX, 0]);
+    assert_eq!(to_vec(&Note::default()).expect("plain data")[..2], [u8::MAX, 0]);
     let named = json!({"synod.begin": 255, "title": {"written": null}, "synod.end": 7});
     assert_eq!(serde_json::from_value::<Note>(named).ok(), Some(Note::default()));
 }

@@ -40,7 +40,7 @@ fn survives_json<T: Serialize + DeserializeOwned + PartialEq + Debug>(value: &T)
 
 #[track_caller]
 fn survives_binary<T: Serialize + DeserializeOwned + PartialEq + Debug>(value: &T) {
-    let bytes = postcard::to_allocvec(value).expect("postcard");
+    let bytes = postcard::to_vec(value).expect("postcard");
     assert_eq!(postcard::from_bytes::<T>(&bytes).expect("postcard"), *value);
     for write in [codec::write, codec::write_compact] {
         let mut bytes = Vec::new();
@@ -246,7 +246,7 @@ proptest! {
 fn settings_survive_json_and_postcard() {
     let config = Config::new([NodeId(1)]);
     survives_json(&config);
-    assert_eq!(postcard::from_bytes(&postcard::to_allocvec(&config).expect("postcard")), Ok(config));
+    assert_eq!(postcard::from_bytes(&postcard::to_vec(&config).expect("postcard")), Ok(config));
 }
 
 #[test]

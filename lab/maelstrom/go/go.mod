@@ -1,3 +1,3 @@
 module synod/node
 
-go 1.23
+go 1.27

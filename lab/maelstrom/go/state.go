@@ -62,8 +62,7 @@ func lostField(t reflect.Type, visited map[reflect.Type]bool) string {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
 		return lostField(t.Elem(), visited)
 	case reflect.Struct:
-		for i := range t.NumField() {
-			field := t.Field(i)
+		for field := range t.Fields() {
 			embedded := field.Anonymous && field.Type.Kind() == reflect.Struct
 			if !field.IsExported() && !embedded || field.Tag.Get("json") == "-" {
 				return field.Name

@@ -212,9 +212,7 @@ fn an_event_in_another_encoding_is_not_skipped_as_other_output_of_a_log() {
     let event = "INFO jepsen.util - 0\t:ok\t:read\t77\n ";
     let as_utf_8: String = event.chars().flat_map(|it| [it, '\0']).collect();
     let as_utf_16 = |unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&Vec::from_iter(
-            event.as_bytes().chunks_exact(2).map(|it| unit([it[0], it[1]])),
-        ))
+        String::from_utf16_lossy(&Vec::from_iter(event.as_bytes().as_chunks().0.iter().copied().map(unit)))
     };
     for rest in [as_utf_8, as_utf_16(u16::from_le_bytes), as_utf_16(u16::from_be_bytes)] {
         let log = format!("INFO jepsen.util - 0\t:invoke\t:read\tnil\nINFO 上海 started\n{rest}");

@@ -75,7 +75,7 @@ fn messages_of_an_earlier_incarnation_are_ignored() {
     let mut cluster = Cluster::new(1);
     cluster.submit(count(1, "a"));
     cluster.fire(2, Timer::Work);
-    let late: Vec<_> = cluster.network.drain(..).collect();
+    let late = std::mem::take(&mut cluster.network);
     cluster.crash(2);
     cluster.restart(2);
     cluster.deliver();

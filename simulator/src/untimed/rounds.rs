@@ -84,8 +84,8 @@ fn first_round_of_each_burst<'a>(
             let (_, request) = deliveries[at];
             let (_, reply) = deliveries[at + 1];
             let mut burst = Vec::new();
-            for round in deliveries[at..].chunks_exact(2) {
-                let [(first_index, first), (second_index, second)] = [round[0], round[1]];
+            let (rounds, _) = deliveries[at..].as_chunks();
+            for &[(first_index, first), (second_index, second)] in rounds {
                 if !is_same(first, request) || !is_same(second, reply) {
                     break;
                 }

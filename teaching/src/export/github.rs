@@ -39,7 +39,7 @@ fn container(checkout: &Checkout, labs: &[Lab], options: &Options<'_>) -> Result
         });
     }
     if labs.iter().any(|lab| lab.is_open) {
-        add("python", "3.12");
+        add("python", "3.15");
         if options.language == Language::Go {
             add("go", "latest");
         }
@@ -55,7 +55,7 @@ fn workflow(labs: &[Lab], options: &Options<'_>) -> String {
     let has_open = labs.iter().any(|lab| lab.is_open);
     let mut setup = String::new();
     if has_open {
-        setup += "      - uses: actions/setup-python@v7\n        with:\n          python-version: \"3.12\"\n";
+        setup += "      - uses: actions/setup-python@v7\n        with:\n          python-version: \"3.15\"\n";
     }
     if has_open && options.language == Language::Go {
         setup += "      - uses: actions/setup-go@v7\n        with:\n          go-version: stable\n";

@@ -15,7 +15,7 @@ use crate::{
 /// Gradescope's images have an older Go than the starter code needs.
 const INSTALL_GO: &str = "\
 if ! command -v go; then
-    curl --silent --show-error --fail --location https://go.dev/dl/go1.23.12.linux-amd64.tar.gz | tar -xz -C /usr/local
+    curl --silent --show-error --fail --location https://go.dev/dl/go1.27.5.linux-amd64.tar.gz | tar -xz -C /usr/local
 fi
 ";
 

@@ -111,10 +111,7 @@ mod tests {
 
         let first = queue.take(100_000, &|_| 5_000);
         assert!(first.bytes() <= 90_000);
-        assert_eq!(
-            [b'e', b'n', b'm'].map(|letter| spans_named(&first, letter)),
-            [2, first.count as usize - 2, 0]
-        );
+        assert_eq!(b"enm".map(|letter| spans_named(&first, letter)), [2, first.count as usize - 2, 0]);
 
         let rest = queue.take(usize::MAX, &|_| 0);
         assert_eq!((first.count + rest.count, spans_named(&rest, b'o')), (11_002, 0));

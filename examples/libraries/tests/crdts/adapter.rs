@@ -68,7 +68,7 @@ impl<T: Editable> Replica<T> {
     }
 
     fn store_and_apply(&mut self, operation: Operation) {
-        self.disk.write(postcard::to_allocvec(&operation).unwrap());
+        self.disk.write(postcard::to_vec(&operation).unwrap());
         self.disk.sync();
         self.apply(operation);
     }
@@ -88,7 +88,7 @@ impl<T: Editable> Library for Replica<T> {
                     missing.sort_by_key(|it| it.actor);
                 }
                 if !missing.is_empty() {
-                    io.send(from, "Operations", postcard::to_allocvec(&Wire::Operations(missing)).unwrap());
+                    io.send(from, "Operations", postcard::to_vec(&Wire::Operations(missing)).unwrap());
                 }
             }
             Wire::Operations(operations) => {
@@ -104,13 +104,13 @@ impl<T: Editable> Library for Replica<T> {
     /// Asks a random peer for what this replica lacks.
     fn tick(&mut self, io: &mut Io) {
         let peer = self.peers[io.random() as usize % self.peers.len()];
-        io.send(peer, "Has", postcard::to_allocvec(&Wire::Has(self.version.clone())).unwrap());
+        io.send(peer, "Has", postcard::to_vec(&Wire::Has(self.version.clone())).unwrap());
     }
 }
 
 impl<T: Editable> DataType for Replica<T> {
     fn edit(&mut self, draw: u64, _: &mut Io) {
-        let bytes = postcard::to_allocvec(&self.data.edit(self.actor, draw)).unwrap();
+        let bytes = postcard::to_vec(&self.data.edit(self.actor, draw)).unwrap();
         let number = self.version.get(&self.actor).unwrap_or(&0) + 1;
         self.store_and_apply(Operation { actor: self.actor, number, bytes });
     }

@@ -85,7 +85,7 @@ impl Node {
                 ("Append", Wire::Append { after, entries: all.collect(), commit })
             }
         };
-        io.send(to.get(), kind, postcard::to_allocvec(&(message.term().get(), wire)).unwrap());
+        io.send(to.get(), kind, postcard::to_vec(&(message.term().get(), wire)).unwrap());
     }
 }
 

@@ -69,7 +69,7 @@ impl<const SNAPSHOTS: bool> Library for Node<SNAPSHOTS> {
         self.0.take_outgoing_messages(&mut messages);
         for message in messages {
             let kind = if matches!(message, Message::BLE(_)) { "Election" } else { "Paxos" };
-            io.send(message.get_receiver(), kind, postcard::to_allocvec(&message).unwrap());
+            io.send(message.get_receiver(), kind, postcard::to_vec(&message).unwrap());
         }
         for entry in self.0.read_decided_suffix(io.applied() as usize).unwrap_or_default() {
             match entry {

@@ -82,12 +82,12 @@ impl Library for Node {
         self.executor.spawn(async move {
             let answer = match message {
                 Message::Append(request) => {
-                    postcard::to_allocvec(&raft.append_entries(request).await.unwrap())
+                    postcard::to_vec(&raft.append_entries(request).await.unwrap())
                 }
-                Message::Vote(request) => postcard::to_allocvec(&raft.vote(request).await.unwrap()),
+                Message::Vote(request) => postcard::to_vec(&raft.vote(request).await.unwrap()),
                 Message::Snapshot(vote, meta, entries) => {
                     let snapshot = Snapshot { meta, snapshot: Box::new(entries) };
-                    postcard::to_allocvec(&raft.install_full_snapshot(vote, snapshot).await.unwrap())
+                    postcard::to_vec(&raft.install_full_snapshot(vote, snapshot).await.unwrap())
                 }
                 Message::Answer(answer) => {
                     let caller = outbox.lock().unwrap().calls.remove(&call);
@@ -111,7 +111,7 @@ impl Library for Node {
                 Message::Snapshot(..) => "Snapshot",
                 Message::Answer(_) => "Answer",
             };
-            io.send(to, kind, postcard::to_allocvec(&(call, message)).unwrap());
+            io.send(to, kind, postcard::to_vec(&(call, message)).unwrap());
         }
         outbox.reads.drain(..).for_each(|(ticket, index)| io.may_read(&ticket, index));
         for entry in &self.storage.state().applied[io.applied() as usize..] {

@@ -115,7 +115,7 @@ impl Log for Node {
 
 /// Converts between a number and one of the library's wrappers around it, whose fields are private.
 fn convert<T: DeserializeOwned>(value: impl Serialize) -> T {
-    postcard::from_bytes(&postcard::to_allocvec(&value).unwrap()).unwrap()
+    postcard::from_bytes(&postcard::to_vec(&value).unwrap()).unwrap()
 }
 
 /// Each kind of message is serialisable, but their enum is not. A message travels as the name of its kind and
@@ -124,7 +124,7 @@ macro_rules! codec {
     ($($kind:ident),*) => {
         fn encode(message: &Message) -> (&'static str, Vec<u8>) {
             match message {
-                $(Message::$kind(it) => (stringify!($kind), postcard::to_allocvec(&(stringify!($kind), it)).unwrap()),)*
+                $(Message::$kind(it) => (stringify!($kind), postcard::to_vec(&(stringify!($kind), it)).unwrap()),)*
             }
         }
 

@@ -277,8 +277,8 @@ impl Library for Raft {
                 io.may_read(&ticket, index as u64);
             }
         }
-        for index in io.applied() as usize..self.commit {
-            io.apply(index as u64 + 1, self.log[index].1.as_bytes());
+        for index in io.applied()..self.commit as u64 {
+            io.apply(index + 1, self.log[index as usize].1.as_bytes());
         }
     }
 }

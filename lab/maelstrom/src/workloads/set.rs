@@ -76,7 +76,7 @@ impl Workload for Set {
                 if index_of_value.insert(value, elements.len()).is_some() {
                     return findings.unknown.push(format!("the plan adds {value} twice"));
                 }
-                let known_by = Some(index).filter(|_| call.outcome == Outcome::Ok);
+                let known_by = (call.outcome == Outcome::Ok).then_some(index);
                 elements.push(Element { value, added_by: index, known_by, ..Element::default() });
             }
         }

@@ -129,9 +129,11 @@ fn an_earlier_release_reads_members_with_disks_and_passes_them_on() {
     synod_protocol_codec::write_compact(&mut record, &members);
     assert_eq!(synod_protocol_codec::read_compact(&record), Ok(members.clone()));
 
-    let bytes = postcard::to_allocvec(&members).expect("they are written");
+    let bytes = postcard::to_vec(&members).expect("they are written");
     let mut released: Released = postcard::from_bytes(&bytes).expect("they are read");
-    let passed_on = |released: &Released| postcard::from_bytes::<Members>(&postcard::to_allocvec(released)?);
+    let passed_on = |released: &Released| {
+        postcard::from_bytes::<Members>(&postcard::to_vec(released).expect("they are written"))
+    };
     assert_eq!(passed_on(&released), Ok(members));
     released.1.remove(0);
     assert_eq!(passed_on(&released), Ok(Members::new(&nodes(&[1, 2, 3]), &[])));

@@ -19,7 +19,7 @@ enum Own {
 pub(super) fn check<T: Data>(value: T) {
     let json = serde_json::to_string(&value).expect("JSON");
     assert_eq!(serde_json::from_str::<T>(&json).expect(&json), value);
-    let bytes = postcard::to_allocvec(&value).expect("bytes");
+    let bytes = postcard::to_vec(&value).expect("bytes");
     assert_eq!(postcard::from_bytes::<T>(&bytes).expect(&json), value);
 }
 

@@ -216,7 +216,7 @@ fn the_grants_of_former_voters_do_not_count() {
 #[test]
 fn a_checkpoint_keeps_the_length_also_in_a_format_without_field_names() {
     for cluster in [leased(), with_leader(3, defaults)] {
-        let bytes = postcard::to_allocvec(cluster.disk(3)).expect("bytes");
+        let bytes = postcard::to_vec(cluster.disk(3)).expect("bytes");
         assert_eq!(postcard::from_bytes::<Persistent<Command>>(&bytes).as_ref(), Ok(cluster.disk(3)));
     }
 }

@@ -97,5 +97,5 @@ fn members_read_back_with_addresses_and_keep_their_released_form_without() {
     let plain = cluster.node(1).members().clone();
     cluster.check(1, add(4), CHANGED);
     formats::check((plain.clone(), cluster.node(1).members().clone(), add(4)));
-    assert_eq!(postcard::to_allocvec(&plain).expect("bytes"), [3, 1, 2, 3, 0, 0, 0]);
+    assert_eq!(postcard::to_vec(&plain).expect("bytes"), [3, 1, 2, 3, 0, 0, 0]);
 }
