@@ -6,52 +6,64 @@
 use std::collections::BTreeMap;
 
 use synod_protocol::{
-    ClientCall, ClientId, Node, Nodes, Observer, Place, Step, Time, Violation, host::HostedReplica,
+    ClientCall, ClientId, Node, NodeId, Nodes, Observer, Place, Step, Time, Violation, host::HostedReplica,
 };
 
 /// Adds the calls that a node has executed at this time.
-pub(crate) type Record<N> = fn(&mut Executions<N>, &N, Time);
+pub(crate) type Record<N> = fn(&mut Executions<N>, NodeId, &N, Time);
 
 #[derive(Clone)]
 pub(crate) struct Executions<N: Node> {
     /// This is `None` unless the nodes replicate a user's state machine.
     record: Option<Record<N>>,
-    /// The furthest position of the log that a node has executed.
-    position: u64,
+    /// The position of the log at which each node's sessions were last read.
+    positions: BTreeMap<NodeId, u64>,
     /// The time and the response of the first execution of each call.
     first: BTreeMap<(ClientId, u64), (Time, N::Response)>,
 }
 
 impl<N: Node> Executions<N> {
     pub(crate) fn new(record: Option<Record<N>>) -> Self {
-        Executions { record, position: 0, first: BTreeMap::new() }
+        Executions { record, positions: BTreeMap::new(), first: BTreeMap::new() }
     }
 
-    /// Returns the history in which each call begins with its execution, and an abandoned one also ends
-    /// there. Abandoned calls that were never executed are left out.
-    pub(crate) fn narrow(&self, calls: &[ClientCall<N>]) -> Option<Vec<ClientCall<N>>> {
+    /// Returns the history in which each call begins with its first execution, and abandoned calls without one
+    /// are left out.
+    pub(crate) fn narrow(&self, calls: &[ClientCall<N>], abandoned: Abandoned) -> Option<Vec<ClientCall<N>>> {
         self.record?;
         let mut narrowed = Vec::new();
-        for call in calls {
-            let mut call = call.clone();
-            if let Some((at, response)) = self.first.get(&(call.client, call.number)) {
-                let at = call.called.max(*at);
-                let (returned_at, _) = call.returned.get_or_insert_with(|| (at, response.clone()));
-                call.called = at.min(*returned_at);
+        for mut call in calls.iter().cloned() {
+            match (self.first.get(&(call.client, call.number)), &call.returned) {
+                (None, None) => continue,
+                (None, Some(_)) => {}
+                (Some((at, _)), Some((returned, _))) => call.called = call.called.max(*at).min(*returned),
+                (Some((at, response)), None) => {
+                    call.called = call.called.max(*at);
+                    if abandoned == Abandoned::EndAtOnce {
+                        call.returned = Some((call.called, response.clone()));
+                    }
+                }
             }
-            if call.returned.is_some() {
-                narrowed.push(call);
-            }
+            narrowed.push(call);
         }
         Some(narrowed)
     }
 }
 
+/// What a narrowed history assumes of an abandoned call that was executed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Abandoned {
+    /// It returns the output of that execution, which leaves the least to search.
+    EndAtOnce,
+    /// It need not take effect, because a crash may undo an execution that was not yet durable.
+    StayOpen,
+}
+
 impl<N: HostedReplica> Executions<N> {
-    pub(crate) fn record(&mut self, node: &N, at: Time) {
-        match node.progress().position {
-            Some(position) if position > self.position => self.position = position,
-            _ => return,
+    pub(crate) fn record(&mut self, id: NodeId, node: &N, at: Time) {
+        let Some(position) = node.progress().position else { return };
+        if self.positions.insert(id, position) == Some(position) {
+            return;
         }
         for (client, number, output) in node.replicated().sessions_after(None) {
             self.first.entry((client, number)).or_insert_with(|| (at, N::response_for(output.clone())));
@@ -64,7 +76,7 @@ impl<N: Node> Observer<N> for Executions<N> {
         if let (Some(record), Place::Node(id)) = (self.record, step.place)
             && let Some(node) = nodes.get(id)
         {
-            record(self, node, step.at);
+            record(self, id, node, step.at);
         }
         Ok(())
     }

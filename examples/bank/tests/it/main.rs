@@ -11,3 +11,14 @@ fn the_bank_survives_faults_on_each_algorithm() {
         assert!(output.status.success(), "{algorithm}: {output:?}");
     }
 }
+
+/// In this seed's guided search, a crash undoes a deposit that a lone server has applied.
+#[test]
+#[ignore = "slow"]
+fn a_history_with_an_undone_execution_gets_a_verdict() {
+    let mut bank = Program::new(env!("CARGO_BIN_EXE_bank"));
+    bank.args(["sweep", "bank-chain", "--seeds", "400..401"]).current_dir(env!("CARGO_TARGET_TMPDIR"));
+
+    let output = bank.output();
+    assert!(output.status.success(), "{output:?}");
+}

@@ -21,7 +21,7 @@ use synod_simulator::{
 
 use super::{FailingRun, HISTORIES_ARE_DECIDED};
 use crate::{
-    executions::Executions,
+    executions::{Abandoned, Executions},
     load::{Load, take_size},
     simulated::{Invariants, Simulated},
     verdict::{
@@ -288,11 +288,14 @@ fn history_violation<A: Simulated>(
     calls: &[ClientCall<A::Node>],
     executions: &Executions<A::Node>,
 ) -> Option<Violation> {
-    if let Some(narrowed) = executions.narrow(calls)
-        && let HistoryVerdict::Consistent = history_verdict::<A>(&narrowed)
-    {
-        return None;
+    for abandoned in [Abandoned::EndAtOnce, Abandoned::StayOpen] {
+        if let Some(narrowed) = executions.narrow(calls, abandoned)
+            && let HistoryVerdict::Consistent = history_verdict::<A>(&narrowed)
+        {
+            return None;
+        }
     }
+
     match history_verdict::<A>(calls) {
         HistoryVerdict::Consistent => None,
         HistoryVerdict::Undecided(why) => Some(Violation::new(HISTORIES_ARE_DECIDED, why)),
