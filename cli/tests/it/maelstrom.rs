@@ -102,8 +102,8 @@ fn the_exit_codes_are_maelstroms() {
 #[test]
 fn files_outlast_a_kill_but_not_a_test() {
     let script = format!(
-        r#"case $line in *'"msg_id":1,'*) [ -z "$(ls)" ] || exit;; esac; {ANSWER_INIT}
-        while receive; do echo >>ids; reply "\"generate_ok\",\"id\":$(wc -l <ids)"; done"#
+        r#"case $line in *'"msg_id":1,'*) [ ! -e ids ] || exit;; esac; {ANSWER_INIT}
+        while receive; do echo >>ids; reply "\"generate_ok\",\"id\":$(grep -c '' ids)"; done"#
     );
     if available_modes().contains(&"--mode virtual") {
         let options =
@@ -116,11 +116,13 @@ fn files_outlast_a_kill_but_not_a_test() {
 fn relative_paths_reach_the_node_in_its_empty_folder() {
     let folder = empty_folder("paths");
     fs::create_dir(folder.join("lib")).unwrap();
-    fs::write(folder.join("node.sh"), r#"echo "$@" $(ls) >&2"#).unwrap();
+    // In an empty folder, `*` stays as it is.
+    fs::write(folder.join("node.sh"), r#"echo "$@" * >"$0.words""#).unwrap();
     let words = "--mode real --bin sh -- node.sh lib ./lib ./new --file=node.sh -cp lib:a.jar";
     let result = run_command(folder, &format!("{TEST_ARGS} {words}"));
-    let text = result.text.replace(result.folder.canonicalize().unwrap().to_str().unwrap(), "[dir]");
-    assert_snapshot!(text.lines().last().unwrap().trim(), @"lib [dir]/lib ./new --file=[dir]/node.sh -cp [dir]/lib:[dir]/a.jar");
+    let text = fs::read_to_string(result.folder.join("node.sh.words")).unwrap();
+    let text = text.replace(result.folder.canonicalize().unwrap().to_str().unwrap(), "[dir]");
+    assert_snapshot!(text.trim(), @"lib [dir]/lib ./new --file=[dir]/node.sh -cp [dir]/lib:[dir]/a.jar *");
 }
 
 /// The node refuses every request in its first test only.
@@ -168,11 +170,12 @@ fn bad_options_name_the_remedy() {
 
 #[test]
 fn an_option_after_the_dashes_needs_two_more() {
-    let run =
-        |words: &str| run_command(empty_folder("misplaced"), &format!("{TEST_ARGS} --bin echo -- {words}"));
+    let folder = empty_folder("misplaced");
+    fs::write(folder.join("echo.sh"), r#"echo "$@""#).unwrap();
+    let run = |words: &str| run_command(folder.clone(), &format!("{TEST_ARGS} --bin sh -- {words}"));
     run("x --nemesis partition").assert_output(EXIT_USAGE, &["--nemesis follows `--`", "`-- --`"]);
     run("x --seed=2").assert_output(EXIT_USAGE, &["--seed follows `--`"]);
-    run("-- x --seed 2").assert_output(EXIT_NODE_FAILED, &["seed 1", "): x --seed 2"]);
+    run("-- echo.sh x --seed 2").assert_output(EXIT_NODE_FAILED, &["seed 1", "): x --seed 2"]);
 }
 
 #[test]

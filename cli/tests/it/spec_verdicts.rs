@@ -222,8 +222,8 @@ fn tlc_runs_again_without_a_false_symmetry_and_to_find_a_fair_behaviour() {
 Alike == Permutations(N)  First == x = CHOOSE n \in N : TRUE  Ends == <>FALSE";
     // This TLC checks liveness if it is asked to, and finds a deadlock in a cfg with none of these words.
     let script = format!(
-        "while [ $1 != -config ]; do shift; done; grep -q PROPERTY $2 && say 2212 ''
-        if grep -Eq 'SYMMETRY|VIEW|PROPERTY' $2; then {SUCCESS}; else say 2114 ''; fi"
+        r#"while [ "$1" != -config ]; do shift; done; grep -q PROPERTY "$2" && say 2212 ''
+        if grep -Eq 'SYMMETRY|VIEW|PROPERTY' "$2"; then {SUCCESS}; else say 2114 ''; fi"#
     );
     for (sections, code) in
         [("SYMMETRY Alike", 0), ("SYMMETRY Alike INVARIANT First", 1), ("VIEW N", 1), ("PROPERTY Ends", 3)]
