@@ -54,7 +54,13 @@ fn main() -> Result<()> {
 }
 
 /// Runs closed-loop clients, and returns the latency of each call. Any call that fails ends the measurement.
-async fn load(address: &str, uri: Uri, message: Message, clients: usize, time: Duration) -> Result<Vec<Duration>> {
+async fn load(
+    address: &str,
+    uri: Uri,
+    message: Message,
+    clients: usize,
+    time: Duration,
+) -> Result<Vec<Duration>> {
     let connections = Connection::open_many(address, clients.min(MAX_CONNECTIONS)).await?;
     let ends = Instant::now() + time;
     let client = |number: usize| {

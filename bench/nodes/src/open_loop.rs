@@ -42,7 +42,13 @@ const ENDS: [(&str, End); 5] = [
 
 /// Prints the calls a second that ended in each way, their 99th percentile in milliseconds, and the number of
 /// reconnections, as JSON.
-pub(crate) async fn offer(address: &str, uri: Uri, message: Message, rate: u32, time: Duration) -> Result<()> {
+pub(crate) async fn offer(
+    address: &str,
+    uri: Uri,
+    message: Message,
+    rate: u32,
+    time: Duration,
+) -> Result<()> {
     ensure!(rate > 0, "give a rate above zero");
     let mut connections = Connection::open_many(address, CONNECTIONS).await?;
     let mut reconnections = 0;

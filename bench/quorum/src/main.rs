@@ -10,7 +10,9 @@
 use std::time::Duration;
 
 use serde_json::json;
-use synod_protocol::{Answer, ClientId, Node, NodeId, Nodes, Observer, Step, Time, Violation, StepKind, mix64};
+use synod_protocol::{
+    Answer, ClientId, Node, NodeId, Nodes, Observer, Step, StepKind, Time, Violation, mix64,
+};
 use synod_quorum::{
     abd::{self, Abd},
     dynamo::{Config, Dynamo, Request, Response},

@@ -100,8 +100,8 @@ fn two_phase_commit(config: &Config) -> Outcome<TwoPhase> {
 /// Measures the timed run of a sweep's seed, with its checks of invariants, linearizability and liveness.
 fn seeds<A: Simulated>(group: &mut Group<'_>) {
     // Taking one field in a constant keeps the subject's other functions out of the build.
-    let seed = const { Subject::of::<A>().seed };
-    let run = |number| seed(&swarm::<A>(number), None).expect("the configuration is valid").0;
+    let timed_run = const { Subject::of::<A>().timed_run };
+    let run = |number| timed_run(&swarm::<A>(number), None).expect("the configuration is valid").ended;
     let check = |runs: Vec<RunResult>| {
         runs.iter().for_each(|run| assert_eq!(run.violation, None));
         assert!(runs.iter().any(|run| run.counts.crashes > 0), "faults were injected");
