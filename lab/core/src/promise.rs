@@ -173,8 +173,9 @@ impl<N: Node> Promise<N> {
     /// Counts these anomalies instead of failing on them. Any other anomaly still breaks the promise.
     ///
     /// Anomalies of transactions have the names that `synod lin` prints, such as `G1a` or `lost-update`. The
-    /// name of a cycle, such as `G-single`, also covers its `-process` and `-realtime` forms. Every other
-    /// promise has one anomaly, which is named by its [`property`](Self::property) and counted once per run.
+    /// name of a cycle, such as `G-single`, also covers its `-process` and `-realtime` forms, and
+    /// `G-single` covers `write-conflict`. Every other promise has one anomaly, which is named by its
+    /// [`property`](Self::property) and counted once per run.
     ///
     /// For transactions, the checker removes one transaction for each anomaly until none is left, and counts
     /// those. A read of an element that later vanishes is both `G1a` and `incompatible-order`, so expect the

@@ -204,7 +204,9 @@ impl AnomalyCounter<'_> {
     fn expected_name(&self, kind: AnomalyKind) -> Option<&'static str> {
         let full = kind.name();
         let short = full.trim_end_matches("-process").trim_end_matches("-realtime");
-        [&*full, short].into_iter().find_map(|name| Some(*self.counts.get_key_value(name)?.0))
+        // A write conflict is a cycle that snapshot isolation forbids, in whichever order its appends were.
+        let cycle = if let AnomalyKind::WriteConflict(_) = kind { "G-single" } else { short };
+        [&*full, short, cycle].into_iter().find_map(|name| Some(*self.counts.get_key_value(name)?.0))
     }
 }
 

@@ -52,6 +52,18 @@ fn each_expected_anomaly_is_counted() {
     );
 }
 
+/// Each saga misses an append of the other, and nobody reads the key to which both append.
+#[test]
+fn a_write_conflict_counts_as_a_cycle() {
+    let saga = |read, key, value| {
+        let steps =
+            vec![Step::Read { key: read }, Step::Append { key, value }, Step::Append { key: 2, value }];
+        (steps, Some(vec![Vec::new()]))
+    };
+    let judged = check_history(Saga::promise(), vec![saga(0, 1, 1), saga(1, 0, 2)]);
+    assert!(matches!(&judged, Judged::Kept(how) if how.contains("G-single")), "{judged:?}");
+}
+
 #[test]
 fn any_other_anomaly_fails_also_behind_an_expected_one() {
     let garbage = [dirty_read(0), vec![read(1, &[7])]].concat();
