@@ -266,7 +266,7 @@ impl<'ast> Visit<'ast> for Finder<'_> {
     }
 
     fn visit_arm(&mut self, arm: &'ast Arm) {
-        if let syn::Pat::Guard(guarded) = &arm.pat {
+        if let Pat::Guard(guarded) = &arm.pat {
             self.condition(&guarded.guard);
         }
         if matches!(*arm.body, Expr::Call(_) | Expr::MethodCall(_) | Expr::Assign(_)) {
@@ -314,8 +314,13 @@ impl<'ast> Visit<'ast> for Finder<'_> {
         }
     }
 
-    // Expressions in patterns, types and inner items are constants, which cannot be chosen at run time.
-    fn visit_pat(&mut self, _: &'ast Pat) {}
+    // Except for guards, expressions in patterns, types and inner items are constants, which cannot be chosen
+    // at run time.
+    fn visit_pat(&mut self, pattern: &'ast Pat) {
+        if let Pat::Guard(guarded) = pattern {
+            self.visit_expr(&guarded.guard);
+        }
+    }
     fn visit_type(&mut self, _: &'ast Type) {}
     fn visit_item(&mut self, _: &'ast Item) {}
 }
