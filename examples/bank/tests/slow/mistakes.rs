@@ -235,6 +235,6 @@ fn multi_paxos_with_default_settings_takes_snapshots() {
 #[test]
 fn a_sweep_with_an_undecided_seed_fails_and_says_why() {
     let report = sweep::<OnRaft>(12).expect_err("each seed has a history that is too hard");
-    assert!(report.contains("none of the 12 seeds could not be checked: in seed"), "{report}");
+    assert!(report.contains("none of the 12 seeds could be checked: in seed"), "{report}");
     assert!(report.contains("too hard to check; fewer clients or operations"), "{report}");
 }
