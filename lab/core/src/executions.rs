@@ -50,12 +50,12 @@ impl<N: Node> Executions<N> {
     }
 }
 
-/// What a narrowed history assumes of an abandoned call that was executed.
+/// A narrowed history treats a call that was executed, and abandoned by its client, in one of these ways.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Abandoned {
-    /// It returns the output of that execution, which leaves the least to search.
+    /// The call returns the output of its first execution, which leaves the least to search.
     EndAtOnce,
-    /// It need not take effect, because a crash may undo an execution that was not yet durable.
+    /// The call need not take effect, because a crash may undo an execution that was not yet durable.
     StayOpen,
 }
 
