@@ -18,10 +18,14 @@ use serde::{
 
 use crate::marks;
 
+mod single;
+use single::Single;
+
 mod tally;
 use tally::Tally;
 
-/// Deserializes a CRDT, and refuses it if a field that its type does not know holds data.
+/// Deserializes a CRDT, and refuses it if a field that its type does not know holds data, or if an `f32` would
+/// round a number.
 ///
 /// | an unknown field of | passes if it is |
 /// |---|---|
@@ -46,16 +50,15 @@ use tally::Tally;
 ///   that it takes through an `alias`, or would leave out by `skip_serializing_if`.
 ///
 /// # Errors
-/// The format's errors, and one that names the unknown field or variant.
+/// The format's errors, and one that names the unknown field or variant, or the number.
 pub fn deserialize_strictly<'de, T: Serialize + Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<T, D::Error> {
     let mut tally = Tally::default();
+    tally.is_text = deserializer.is_human_readable();
     let value = T::deserialize(Strict::new(deserializer, &mut tally))?;
-    match tally.lost_in(&value) {
-        Some(name) => Err(would_lose(name)),
-        None => Ok(value),
-    }
+    tally.check_output(&value)?;
+    Ok(value)
 }
 
 fn would_lose<E: Error>(name: &str) -> E {
@@ -186,6 +189,17 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Strict<'_, D> {
         self.inner.is_human_readable()
     }
 
+    fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+        self.tally.note_value();
+        let visitor = Single { inner: visitor, is_text: self.tally.is_text };
+        // A parser that is asked for an `f32` may round the digits itself.
+        if visitor.is_text {
+            self.inner.deserialize_f64(visitor)
+        } else {
+            self.inner.deserialize_f32(visitor)
+        }
+    }
+
     fn deserialize_newtype_struct<V: Visitor<'de>>(
         mut self,
         name: Name,
@@ -207,7 +221,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Strict<'_, D> {
         deserialize_enum(name: Name, names: &'static [Name])
     }
     forward_to_deserializer! { Position::in_other, Request::Typed(&[]) =>
-        deserialize_bool() deserialize_char() deserialize_f32() deserialize_f64()
+        deserialize_bool() deserialize_char() deserialize_f64()
         deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
         deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
         deserialize_str() deserialize_string() deserialize_bytes() deserialize_byte_buf()
@@ -257,9 +271,13 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Strict<'_, V> {
     fn visit_unit<E: Error>(self) -> Result<V::Value, E> {
         self.inner.visit_unit()
     }
+    fn visit_f64<E: Error>(self, number: f64) -> Result<V::Value, E> {
+        self.tally.note_float(number, self.request);
+        self.inner.visit_f64(number)
+    }
 
     forward_values! {
-        visit_bool(bool) visit_char(char) visit_f32(f32) visit_f64(f64)
+        visit_bool(bool) visit_char(char) visit_f32(f32)
         visit_i8(i8) visit_i16(i16) visit_i32(i32) visit_i64(i64) visit_i128(i128)
         visit_u8(u8) visit_u16(u16) visit_u32(u32) visit_u64(u64) visit_u128(u128)
         visit_bytes(&[u8]) visit_borrowed_bytes(&'de [u8]) visit_byte_buf(Vec<u8>)

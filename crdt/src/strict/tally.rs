@@ -1,15 +1,22 @@
 //! Finds what serde has dropped without skipping it.
 //!
 //! For a flattened, untagged or internally tagged type, serde buffers the input and then picks what it knows.
-//! `#[serde(other)]` replaces a variant. So the names and texts in such places are counted, and the value is
-//! written again: each of them must come back.
+//! `#[serde(other)]` replaces a variant. So the names, texts and precise numbers in such places are counted,
+//! and the value is written again: each of them must come back.
 use alloc::{borrow::Cow, collections::BTreeMap, string::String, vec::Vec};
 use core::ptr;
 
-use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
+use serde::{
+    Deserialize, Deserializer, Serialize,
+    de::{Error, IgnoredAny},
+};
 use synod_protocol_codec as codec;
 
-use super::{Request, Strict};
+use super::{
+    Request, Strict,
+    single::{would_round, written_as},
+    would_lose,
+};
 use crate::marks;
 
 type Counts = BTreeMap<Cow<'static, str>, Count>;
@@ -28,6 +35,8 @@ pub(super) struct Tally {
     /// The latest string in the input. When a value begins, that is the name of its field.
     pub(super) last_text: String,
     pub(super) is_in_name: bool,
+    /// The format is human-readable.
+    pub(super) is_text: bool,
     /// The input is the value, written again, and all of it is counted.
     pub(super) is_of_output: bool,
     /// The number of values so far that are data. A field during which it stands still is empty.
@@ -36,6 +45,8 @@ pub(super) struct Tally {
     fields: Counts,
     /// The buffered strings, because any of them may be the tag of a variant.
     texts: Counts,
+    /// How often each buffered number came that no `f32` holds, by its bits.
+    doubles: BTreeMap<u64, usize>,
     /// The fields of each kind of struct that came as a list, and how often it came. The output has these names,
     /// which must not stand in for lost ones.
     unnamed: Vec<(&'static [&'static str], usize)>,
@@ -58,6 +69,13 @@ impl Tally {
             self.last_text.push_str(text);
         } else if request == Request::Any && !is_number(text) {
             count(&mut self.texts, String::from(text).into(), true);
+        }
+    }
+
+    pub(super) fn note_float(&mut self, number: f64, request: Request) {
+        self.note_value();
+        if request == Request::Any && written_as(number, self.is_text).is_none() {
+            *self.doubles.entry(number.to_bits()).or_default() += 1;
         }
     }
 
@@ -101,14 +119,16 @@ impl Tally {
         names.iter().copied().find(|name| *name == self.last_text)
     }
 
-    /// Returns a field or a variant that was read, and that `value` does not have.
-    pub(super) fn lost_in(&self, value: &impl Serialize) -> Option<&str> {
-        if self.texts.is_empty() && !self.fields.values().any(|count| count.is_at_risk) {
-            return None;
+    /// Fails if `value` lacks a field, a variant or a number that was read.
+    pub(super) fn check_output<E: Error>(&self, value: &impl Serialize) -> Result<(), E> {
+        let has_field_at_risk = self.fields.values().any(|count| count.is_at_risk);
+        if self.texts.is_empty() && self.doubles.is_empty() && !has_field_at_risk {
+            return Ok(());
         }
+
         let mut bytes = Vec::new();
         codec::write(&mut bytes, value);
-        let Output(mut output) = codec::read_compact(&bytes).ok()?;
+        let Ok(Output(mut output)) = codec::read_compact(&bytes) else { return Ok(()) };
         for (names, times) in &self.unnamed {
             for name in *names {
                 if let Some(count) = output.fields.get_mut(*name) {
@@ -119,7 +139,15 @@ impl Tally {
 
         // The fields inside a lost one are lost too, but end before it.
         let lost_field = lacking(&self.fields, &output.fields).max_by_key(|name| self.fields[*name].ended);
-        lost_field.or_else(|| lacking(&self.texts, &output.texts).next())
+        if let Some(name) = lost_field.or_else(|| lacking(&self.texts, &output.texts).next()) {
+            return Err(would_lose(name));
+        }
+        for (bits, times) in &self.doubles {
+            if output.doubles.get(bits).is_none_or(|written| written < times) {
+                return Err(would_round(f64::from_bits(*bits)));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -11,6 +11,7 @@ use synod_crdt::{
     LastWriterWins, Lattice, MovableTree, MultiValueRegister, ObservedRemoveMap, PnCounter, RemoveWinsSet,
     TwoPhaseSet, deserialize_strictly,
 };
+use synod_protocol_codec as codec;
 
 use crate::ANNA;
 
@@ -140,6 +141,37 @@ fn a_struct_in_nested_maps_may_get_an_empty_crdt() {
     let state = json!({"store": store, "context": {"up_to": [], "beyond": []}});
     deserialize_strictly::<Causal<ObservedRemoveMap<u8, ObservedRemoveMap<u8, Task>>>, _>(state)
         .expect("nothing is lost");
+}
+
+#[test]
+fn an_f32_refuses_what_it_would_round() {
+    #[derive(Clone, PartialEq, Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Buffered<T> {
+        Number(T),
+    }
+    fn reads<Old: Stored + Clone + PartialEq>(new: impl Stored + Clone + PartialEq) -> [bool; 2] {
+        let list = Fugue::default().insert(ANNA, 0, new).expect("an update");
+        let mut compact = Vec::new();
+        codec::write_compact(&mut compact, &list);
+        [
+            serde_json::from_str::<Fugue<Old>>(&serde_json::to_string(&list).expect("plain data")).is_ok(),
+            codec::read_compact::<Fugue<Old>>(&compact).is_ok(),
+        ]
+    }
+
+    for double in [0.123_456_789_012, 16_777_217.0, 1e300, 1e-300] {
+        assert_eq!(reads::<f32>(double), [false; 2], "{double}");
+        assert_eq!(reads::<Buffered<f32>>(double), [false; 2], "{double}");
+        assert_eq!(reads::<Buffered<f64>>(double), [true; 2], "{double}");
+    }
+    assert_eq!(reads::<f32>(16_777_217), [false; 2]);
+
+    // An `f64` rounds the digits of the last number to the wrong `f32`.
+    for single in [0.1, 1_048_576.0 + 0.25, f32::MAX, 1e-45, 7.038_531e-26] {
+        assert_eq!(reads::<f32>(single), [true; 2], "{single}");
+        assert_eq!(reads::<Buffered<f32>>(single), [true; 2], "{single}");
+    }
 }
 
 #[test]
