@@ -79,13 +79,14 @@ type Name = &'static str;
 type Never = Impossible<SavedNames, fmt::Error>;
 
 /// Defines methods of `Serializer` that reject their value.
-macro_rules! is_no_struct {
+macro_rules! rejects {
     ($output:ty: $($method:ident $(<$value:ident>)? ($($argument:ty),*))*) => {$(
         fn $method $(<$value: Serialize + ?Sized>)? (self, $(_: $argument),*) -> Result<$output, fmt::Error> {
             Err(fmt::Error)
         }
     )*};
 }
+pub(crate) use rejects;
 
 impl Serializer for SavedNames {
     type Ok = SavedNames;
@@ -102,7 +103,7 @@ impl Serializer for SavedNames {
         Ok(self)
     }
 
-    is_no_struct! { SavedNames:
+    rejects! { SavedNames:
         serialize_i8(i8) serialize_i16(i16) serialize_i32(i32) serialize_i64(i64)
         serialize_u8(u8) serialize_u16(u16) serialize_u32(u32) serialize_u64(u64)
         serialize_f32(f32) serialize_f64(f64) serialize_bool(bool) serialize_char(char)
@@ -110,7 +111,7 @@ impl Serializer for SavedNames {
         serialize_unit() serialize_unit_struct(Name) serialize_unit_variant(Name, u32, Name)
         serialize_newtype_struct<T>(Name, &T) serialize_newtype_variant<T>(Name, u32, Name, &T)
     }
-    is_no_struct! { Never:
+    rejects! { Never:
         serialize_seq(Option<usize>) serialize_map(Option<usize>) serialize_tuple(usize)
         serialize_tuple_struct(Name, usize) serialize_tuple_variant(Name, u32, Name, usize)
         serialize_struct_variant(Name, u32, Name, usize)

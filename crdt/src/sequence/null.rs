@@ -11,6 +11,8 @@ use serde::{
     ser::Impossible,
 };
 
+use crate::saved_names::rejects;
+
 /// Returns whether a format such as JSON writes this value as `null`. The parts of a collection or a struct
 /// are not visited.
 pub(super) fn is_null(value: &impl Serialize, is_human_readable: bool) -> bool {
@@ -25,15 +27,6 @@ struct OnlyNull {
 /// The serializer for the parts of a compound value. It is never created, since no such value is `null`.
 type Never = Impossible<(), fmt::Error>;
 type Name = &'static str;
-
-/// Defines methods of `Serializer` that reject their value.
-macro_rules! is_not_null {
-    ($output:ty: $($method:ident($($argument:ty),*))*) => {$(
-        fn $method(self, $(_: $argument),*) -> Result<$output, fmt::Error> {
-            Err(fmt::Error)
-        }
-    )*};
-}
 
 impl Serializer for OnlyNull {
     type Ok = ();
@@ -73,22 +66,13 @@ impl Serializer for OnlyNull {
         if number.is_finite() { Err(fmt::Error) } else { Ok(()) }
     }
 
-    fn serialize_newtype_variant<T: Serialize + ?Sized>(
-        self,
-        _: Name,
-        _: u32,
-        _: Name,
-        _: &T,
-    ) -> fmt::Result {
-        Err(fmt::Error)
-    }
-    is_not_null! { ():
+    rejects! { ():
         serialize_i8(i8) serialize_i16(i16) serialize_i32(i32) serialize_i64(i64)
         serialize_u8(u8) serialize_u16(u16) serialize_u32(u32) serialize_u64(u64)
         serialize_bool(bool) serialize_char(char) serialize_str(&str) serialize_bytes(&[u8])
-        serialize_unit_variant(Name, u32, Name)
+        serialize_unit_variant(Name, u32, Name) serialize_newtype_variant<T>(Name, u32, Name, &T)
     }
-    is_not_null! { Never:
+    rejects! { Never:
         serialize_seq(Option<usize>) serialize_map(Option<usize>) serialize_tuple(usize)
         serialize_tuple_struct(Name, usize) serialize_tuple_variant(Name, u32, Name, usize)
         serialize_struct(Name, usize) serialize_struct_variant(Name, u32, Name, usize)
