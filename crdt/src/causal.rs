@@ -146,12 +146,6 @@ impl<S: DotStore> Causal<S> {
         Ok(delta)
     }
 
-    /// Returns a delta for a replica with this context. A context does not show removals, so the delta lists
-    /// all that ever happened here. [`delta_since`](Lattice::delta_since) sends only the new ones.
-    pub fn since(&self, context: &CausalContext) -> Self {
-        self.delta_since(&DocumentVersion::of_seen(Runs::new(context.runs())))
-    }
-
     /// Turns the delta of a field into the delta of its struct. `field` selects the field that the delta was
     /// made from, which may be nested. With another field, the delta would remove data from the first and add
     /// it to the other. [`dot_store!`](crate::dot_store) has an example.
@@ -254,16 +248,16 @@ impl<S: DotStore> Lattice for Causal<S> {
         Causal { store, context, loaded: Loaded::default() }
     }
 
-    fn document_version(&self) -> DocumentVersion {
+    fn known_updates(&self) -> DocumentVersion {
         let seen = Runs::new(self.context.runs());
         let removed = seen.without(&Runs::of_dots(self.store.dots()));
         DocumentVersion::new(seen, removed)
     }
 
-    fn delta_since(&self, version: &DocumentVersion) -> Self {
+    fn updates_beyond(&self, version: &DocumentVersion) -> Self {
         // A delta lists its removals dot by dot, so the whole state is smaller if they outnumber the data.
         let stored = self.store.dots();
-        let removed = self.document_version().removed.without(&version.removed);
+        let removed = self.known_updates().removed.without(&version.removed);
         if removed.dots().nth(stored.len()).is_some() {
             return self.clone();
         }

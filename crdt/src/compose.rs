@@ -221,17 +221,17 @@ macro_rules! __deltas_by_fields {
         fn new_part_of(&self, other: &Self) -> Self {
             Self { $($field: $crate::Lattice::new_part_of(&self.$field, &other.$field)),+ }
         }
-        fn document_version(&self) -> $crate::DocumentVersion {
+        fn known_updates(&self) -> $crate::DocumentVersion {
             let names = $crate::__private::Struct(self).saved_names();
             $crate::DocumentVersion::of_fields([$((
                 names.of(&self.$field, ::core::stringify!($field)),
-                $crate::Lattice::document_version(&self.$field),
+                $crate::Lattice::known_updates(&self.$field),
             )),+])
         }
-        fn delta_since(&self, version: &$crate::DocumentVersion) -> Self {
+        fn updates_beyond(&self, version: &$crate::DocumentVersion) -> Self {
             let names = $crate::__private::Struct(self).saved_names();
             Self {$(
-                $field: $crate::Lattice::delta_since(
+                $field: $crate::Lattice::updates_beyond(
                     &self.$field,
                     version.field(&names.of(&self.$field, ::core::stringify!($field))),
                 )

@@ -61,11 +61,11 @@ impl Lattice for GCounter {
     fn new_part_of(&self, other: &Self) -> Self {
         GCounter { counts: self.counts.new_part_of(&other.counts), ..Self::default() }
     }
-    fn document_version(&self) -> DocumentVersion {
-        self.counts.document_version()
+    fn known_updates(&self) -> DocumentVersion {
+        self.counts.known_updates()
     }
-    fn delta_since(&self, version: &DocumentVersion) -> Self {
-        GCounter { counts: self.counts.delta_since(version), ..Self::default() }
+    fn updates_beyond(&self, version: &DocumentVersion) -> Self {
+        GCounter { counts: self.counts.updates_beyond(version), ..Self::default() }
     }
 }
 

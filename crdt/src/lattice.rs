@@ -3,9 +3,10 @@
 //! Shapiro, Preguiça, Baquero, Zawirski, *Conflict-Free Replicated Data Types*, 2011.
 use alloc::collections::BTreeSet;
 
+use serde::Serialize;
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
-use crate::{CrdtError, DocumentVersion, loaded::Loaded, version::Runs};
+use crate::{CrdtError, DocumentVersion, loaded::Loaded, marks::Digest, version::Runs};
 
 /// A state that can be joined with any other of its type. `Default` is the state before any update.
 ///
@@ -67,8 +68,7 @@ pub trait Lattice: Clone + Default + Eq {
     /// and repeat the updates that the other lacks.
     ///
     /// The second symptom does not show in counters, or if one of the two updates has been removed or
-    /// replaced. Two updates with equal data count as one, and [`delta_since`](Lattice::delta_since) leaves
-    /// out each update whose ID the peer knows. Updates are then lost, so draw a new ID at each start.
+    /// replaced, since the state keeps nothing of it to compare. Two updates with equal data count as one.
     ///
     /// A value that [its format has changed](crate#sending-your-own-types), as JSON does with `Some(None)`,
     /// also gives the second symptom.
@@ -88,9 +88,14 @@ pub trait Lattice: Clone + Default + Eq {
     }
 
     /// Describes what this replica has, for a peer's [`delta_since`](Lattice::delta_since). It visits the
-    /// whole state. The default claims to have nothing.
-    fn document_version(&self) -> DocumentVersion {
-        DocumentVersion::default()
+    /// whole state.
+    fn document_version(&self) -> DocumentVersion
+    where
+        Self: Serialize,
+    {
+        let known = self.known_updates();
+        let outline = outline(self, &known);
+        known.with_digest(outline, Digest::ordered(self))
     }
 
     /// Returns a delta with all that a replica of this version lacks, including removals. Neither side has to
@@ -111,11 +116,36 @@ pub trait Lattice: Clone + Default + Eq {
     /// # Ok::<(), synod_crdt::CrdtError>(())
     /// ```
     ///
-    /// The default returns the whole state. So do `BTreeSet`, [`TwoPhaseSet`](crate::TwoPhaseSet) and
-    /// [`LastWriterWins`](crate::LastWriterWins), which do not number their updates.
-    fn delta_since(&self, _version: &DocumentVersion) -> Self {
+    /// If the two have the same updates by their IDs, but other data, an ID was used twice. This then returns
+    /// the whole state, which [`receive`](Lattice::receive) refuses.
+    fn delta_since(&self, version: &DocumentVersion) -> Self
+    where
+        Self: Serialize,
+    {
+        let theirs = version.digest_for(outline(self, &self.known_updates()));
+        if theirs.is_some_and(|theirs| theirs != Digest::ordered(self)) {
+            return self.clone();
+        }
+        self.updates_beyond(version)
+    }
+
+    /// Returns the part of a version that lists the IDs of updates. The default claims to have nothing.
+    fn known_updates(&self) -> DocumentVersion {
+        DocumentVersion::default()
+    }
+
+    /// Returns the updates whose IDs a version does not list. The default returns the whole state. So do
+    /// `BTreeSet`, [`TwoPhaseSet`](crate::TwoPhaseSet) and [`LastWriterWins`](crate::LastWriterWins), which
+    /// do not number their updates.
+    fn updates_beyond(&self, _version: &DocumentVersion) -> Self {
         self.clone()
     }
+}
+
+/// Returns a digest of a state's IDs, and of its data that has none. These determine the rest of the state,
+/// unless an ID was used twice.
+fn outline<T: Lattice + Serialize>(state: &T, known: &DocumentVersion) -> u32 {
+    Digest::ordered(&(known, state.updates_beyond(known)))
 }
 
 /// Returns a stamp as the dot that stands for it in a version or an error.
@@ -140,10 +170,10 @@ impl Lattice for VersionVector {
     fn new_part_of(&self, other: &Self) -> Self {
         counters_unless(other, |dot| self.contains(dot))
     }
-    fn document_version(&self) -> DocumentVersion {
+    fn known_updates(&self) -> DocumentVersion {
         DocumentVersion::of_seen(Runs::new(self.iter().map(|(process, last)| (process, 1..=last))))
     }
-    fn delta_since(&self, version: &DocumentVersion) -> Self {
+    fn updates_beyond(&self, version: &DocumentVersion) -> Self {
         counters_unless(self, |dot| version.seen.contains(dot))
     }
 }

@@ -116,7 +116,8 @@ fn check_runs<T: Lattice + Debug, C: Debug, E: Display>(
     runs: impl Iterator<Item = draw::Run>,
 ) -> Result<(), BrokenLaw> {
     let reload = |state: &T| reload(state).map_err(|error| format!("{error}"));
-    let subject = Subject { update: &update, prepare: None, news_in: T::new_part_of, reload: &reload };
+    let since = |state: &T, peer: &T| state.updates_beyond(&peer.known_updates());
+    let subject = Subject { update: &update, prepare: None, news_in: T::new_part_of, since, reload: &reload };
     runs::search(&subject, changes, runs)
 }
 
@@ -226,6 +227,7 @@ pub(crate) struct Subject<'a, T, C> {
     update: Update<'a, T, C>,
     prepare: Option<Prepare<T, C>>,
     news_in: fn(&T, &T) -> T,
+    since: fn(&T, &T) -> T,
     reload: &'a dyn Fn(&T) -> Result<T, String>,
 }
 
@@ -235,6 +237,7 @@ impl<T: Document> Subject<'_, T, T::Change> {
             update: &T::carry_out,
             prepare: Some(T::prepare),
             news_in: T::news_in,
+            since: |state, peer| state.delta_since(&peer.document_version()),
             reload: &reload_document,
         }
     }
@@ -338,7 +341,7 @@ impl<T: Lattice + Debug, C> Subject<'_, T, C> {
         let all = joined(theirs, state);
         let news = joined(theirs, &(self.news_in)(theirs, state));
         require(Law::News, &news, &all, format_args!("{peer} ⊔ the new part of {name} = {peer} ⊔ {name}"))?;
-        let since = joined(theirs, &state.delta_since(&theirs.document_version()));
+        let since = joined(theirs, &(self.since)(state, theirs));
         require(Law::News, &since, &all, format_args!("{peer} ⊔ `delta_since` of {name} = {peer} ⊔ {name}"))?;
 
         require(Law::Saving, &self.reloaded((name, state))?, state, format_args!("{name}, reloaded = {name}"))

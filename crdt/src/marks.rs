@@ -13,7 +13,7 @@ use serde::{
 };
 
 mod digest;
-use digest::Digest;
+pub(crate) use digest::Digest;
 
 mod list;
 pub(crate) use list::MarkedList;

@@ -423,7 +423,7 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
         })
     }
 
-    fn document_version(&self) -> DocumentVersion {
+    fn known_updates(&self) -> DocumentVersion {
         let deleted = self.elements.iter().filter(|(_, element)| element.value.is_none());
         DocumentVersion::new(
             Runs::of_dots(self.elements.keys().copied().map(dot_of)),
@@ -431,7 +431,7 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
         )
     }
 
-    fn delta_since(&self, version: &DocumentVersion) -> Self {
+    fn updates_beyond(&self, version: &DocumentVersion) -> Self {
         self.part(|id, element| {
             let known = if element.value.is_some() { &version.seen } else { &version.removed };
             !known.contains(dot_of(id))

@@ -271,11 +271,11 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
         other.moves_unless(|stamp| self.log.contains_key(&stamp))
     }
 
-    fn document_version(&self) -> DocumentVersion {
+    fn known_updates(&self) -> DocumentVersion {
         DocumentVersion::of_seen(Runs::of_dots(self.log.keys().copied().map(dot_of)))
     }
 
-    fn delta_since(&self, version: &DocumentVersion) -> Self {
+    fn updates_beyond(&self, version: &DocumentVersion) -> Self {
         self.moves_unless(|stamp| version.seen.contains(dot_of(stamp)))
     }
 }

@@ -2,13 +2,13 @@
 //!
 //! A removal takes no dot, so two replicas that have seen the same dots may still differ. A version therefore
 //! also lists the removed dots. Both sets are stored as runs of consecutive counters.
-use alloc::{collections::BTreeMap, string::String, vec::Vec};
+use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
 use core::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{Dot, ProcessId, json_safe};
 
-/// A description of what a replica has, without the data. [`Lattice::document_version`] makes one, and
+/// A description of what a replica has, with a digest in place of the data. [`Lattice::document_version`] makes one, and
 /// [`Lattice::delta_since`] answers it. The default is the version of an empty document.
 ///
 /// A version grows with the number of replica IDs, and with the number of separate runs of removed or missing
@@ -34,6 +34,20 @@ impl DocumentVersion {
     /// Returns the version of a state from which nothing can be removed.
     pub(crate) fn of_seen(seen: Runs) -> DocumentVersion {
         DocumentVersion::new(seen, Runs::NONE)
+    }
+
+    /// Adds the digest of the data that a state with this outline has. Both go into the name of an empty field,
+    /// so that a version keeps its shape in positional formats.
+    pub(crate) fn with_digest(mut self, outline: u32, digest: u32) -> DocumentVersion {
+        self.fields.insert(format!("#{outline:x}:{digest:x}"), DocumentVersion::default());
+        self
+    }
+
+    /// Returns the digest of the replica's data, if its state has this outline.
+    pub(crate) fn digest_for(&self, outline: u32) -> Option<u32> {
+        let prefix = format!("#{outline:x}:");
+        let digits = self.fields.keys().find_map(|name| name.strip_prefix(&prefix))?;
+        u32::from_str_radix(digits, 16).ok()
     }
 
     /// Returns the version of a struct with these fields.

@@ -5,6 +5,7 @@
 use core::{fmt, hash::Hasher};
 
 use serde::{Serialize, Serializer, ser};
+use synod_protocol::mix64;
 
 use super::{First, NAMES, Name};
 
@@ -16,6 +17,8 @@ pub(crate) struct Digest {
     hasher: synod_protocol::Digest,
     /// The sum of the digests of the elements so far, while a list is open.
     elements: u64,
+    /// The order within a list counts, which it does only in a version.
+    is_ordered: bool,
     /// The digest of the key whose value comes next, while a map is open.
     key: Option<synod_protocol::Digest>,
     /// The kind of the first value, once there is one.
@@ -24,11 +27,24 @@ pub(crate) struct Digest {
 
 impl Digest {
     pub(super) fn new() -> Digest {
-        Digest { hasher: synod_protocol::Digest::new(0), elements: 0, key: None, first: None }
+        Digest {
+            hasher: synod_protocol::Digest::new(0),
+            elements: 0,
+            is_ordered: false,
+            key: None,
+            first: None,
+        }
     }
 
     pub(super) fn of(value: &(impl Serialize + ?Sized)) -> u32 {
         let mut digest = Digest::new();
+        digest.add(value);
+        digest.finish()
+    }
+
+    /// Returns a digest that also tells lists with the same elements apart.
+    pub(crate) fn ordered(value: &impl Serialize) -> u32 {
+        let mut digest = Digest { is_ordered: true, ..Digest::new() };
         digest.add(value);
         digest.finish()
     }
@@ -49,6 +65,7 @@ impl Digest {
     }
 
     fn add_element(&mut self, mut element: Digest, value: &(impl Serialize + ?Sized)) -> fmt::Result {
+        element.is_ordered = self.is_ordered;
         value.serialize(&mut element)?;
         self.elements = self.elements.wrapping_add(element.hasher.finish());
         Ok(())
@@ -182,6 +199,9 @@ impl ser::SerializeSeq for &mut Digest {
     type Error = fmt::Error;
 
     fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> fmt::Result {
+        if self.is_ordered {
+            self.elements = mix64(self.elements);
+        }
         self.add_element(Digest::new(), value)
     }
     fn end(self) -> fmt::Result {

@@ -67,7 +67,7 @@ fn both_programs_read_each_other_while_the_new_field_is_empty() {
 /// Fetches what a replica lacks from a peer, whose program may differ.
 fn pull<T>(own: ProcessId, state: &mut T, peer: &(impl Lattice + Serialize)) -> Result<(), String>
 where
-    T: Lattice + DeserializeOwned,
+    T: Lattice + Serialize + DeserializeOwned,
 {
     let answer = read_as(&peer.delta_since(&read_as(&state.document_version())?))?;
     state.receive(own, &answer).map_err(|error| error.to_string())
@@ -360,8 +360,8 @@ fn a_version_follows_the_saved_names_of_renamed_fields() -> Result<(), String> {
     let mut old = Lists::default();
     old.next.update(ANNA, |set, dot| set.add(1, dot)).expect("an update");
     let mut new: Swapped<u8> = read_as(&old)?;
-    assert_eq!(old.delta_since(&new.document_version()), Lists::default());
-    assert_eq!(new.delta_since(&old.document_version()), Swapped::default());
+    assert_eq!(old.updates_beyond(&new.document_version()), Lists::default());
+    assert_eq!(new.updates_beyond(&old.document_version()), Swapped::default());
 
     // This update has the same dot as the one in the other field.
     old.todo.update(ANNA, |set, dot| set.add(2, dot)).expect("an update");

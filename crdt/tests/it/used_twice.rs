@@ -37,6 +37,9 @@ fn assert_reuse_is_detected<T: Lattice + Debug + Serialize + DeserializeOwned>(
         let error = after.receive(own, other).expect_err("one name stands for two changes");
         assert!(matches!(error, CrdtError::Clock(ClockError::UsedTwice { dot }) if dot.process == ANNA));
         assert_eq!(after, *state);
+
+        let delta = other.delta_since(&state.document_version());
+        assert_eq!(after.receive(own, &delta), Err(error));
     }
 }
 
@@ -59,6 +62,9 @@ fn a_copy_that_goes_on_from_an_older_file() {
         _ => list.add(item, dot),
     });
     assert_reuse_is_detected_in(MultiValueRegister::<String>::write);
+    assert_reuse_is_detected_in(|register: &MultiValueRegister<Vec<u8>>, item, dot| {
+        register.write(if item == "eggs" { vec![1, 2] } else { vec![2, 1] }, dot)
+    });
     assert_reuse_is_detected_in(|text: &DotSequence<String>, word, dot| text.insert(0, word, dot));
     assert_reuse_is_detected_in(|votes: &DotCounter, item, dot| votes.add(item.as_bytes()[0].into(), dot));
     type Lists = ObservedRemoveMap<String, AddWinsSet<String>>;
@@ -93,6 +99,20 @@ fn a_copy_that_goes_on_from_an_older_file() {
             drop(board.carry_out(ANNA, &change(letter(word))).expect(GOOD))
         });
     }
+}
+
+#[test]
+fn an_empty_copy_under_an_old_id_is_noticed_when_it_has_caught_up() -> Result<(), CrdtError> {
+    let [mut ben, mut anna]: [Causal<AddWinsSet<&str>>; 2] = Default::default();
+    ben.join(&anna.clone().update(ANNA, |list, dot| list.add("tea", dot))?);
+    ben.update(BEN, |list, dot| list.add("bread", dot))?;
+    anna.update_all(ANNA, ["eggs", "milk"], |list, item, dot| list.add(item, dot))?;
+
+    ben.receive(BEN, &anna.delta_since(&ben.document_version()))?;
+    anna.receive(ANNA, &ben.delta_since(&anna.document_version()))?;
+    let refused = ben.receive(BEN, &anna.delta_since(&ben.document_version()));
+    assert_eq!(refused, Err(ClockError::UsedTwice { dot: Dot { process: ANNA, counter: 1 } }.into()));
+    Ok(())
 }
 
 #[test]
