@@ -1,6 +1,6 @@
 //! Drops the content of deleted characters. Their ids and places stay, because a late operation may refer to
 //! them.
-use std::iter;
+use std::{iter, ops::Range};
 
 use crate::{
     Change, Operation, Text,
@@ -19,17 +19,15 @@ pub(crate) fn may_be_equal(ours: &str, theirs: &str) -> bool {
 }
 
 impl Text {
-    /// Appends what an entry inserts after its first `skip` characters, with a placeholder for each deleted
-    /// one. Returns whether there is a placeholder.
-    pub(crate) fn push_undeleted(&self, entry: &Entry, skip: u32, kept: &mut String) -> bool {
-        let Run::Insert { first, .. } = entry.run else { return false };
-        let start = kept.len();
-        let mut rest = self.history.text(entry, skip, entry.len - skip);
-        let mut done = skip;
-        while done < entry.len {
+    /// Appends this part of what an entry inserts, with a placeholder for each deleted character.
+    pub(crate) fn push_undeleted(&self, entry: &Entry, offsets: Range<u32>, kept: &mut String) {
+        let Run::Insert { first, .. } = entry.run else { return };
+        let mut rest = self.history.text(entry, offsets.start, offsets.end - offsets.start);
+        let mut done = offsets.start;
+        while done < offsets.end {
             let at = self.order.spans.find(first.plus(done)).expect("each character keeps its place");
             let span = self.order.spans.span(at);
-            let len = (span.len - at.offset).min(entry.len - done);
+            let len = (span.len - at.offset).min(offsets.end - done);
             let (part, after) = split_chars(rest, len);
             if span.deleted {
                 kept.extend(iter::repeat_n(FORGOTTEN, len as usize));
@@ -39,16 +37,6 @@ impl Text {
             rest = after;
             done += len;
         }
-        kept[start..].contains(FORGOTTEN)
-    }
-
-    /// Counts the characters that an author has inserted, and that anybody has deleted since.
-    pub(crate) fn deleted_letters_of(&self, agent: u32) -> usize {
-        let mut letters = String::new();
-        for entry in self.history.entries_beyond(agent, 0) {
-            self.push_undeleted(&self.history.entries[*entry as usize], 0, &mut letters);
-        }
-        letters.matches(FORGOTTEN).count()
     }
 
     /// Returns the operations of these entries, each without what the receiver knows already, and without
@@ -60,7 +48,7 @@ impl Text {
             let mut operation = self.operation(entry, known);
             if let Change::Insert { text, .. } = &mut operation.change {
                 text.clear();
-                self.push_undeleted(entry, known.saturating_sub(entry.after), text);
+                self.push_undeleted(entry, known.saturating_sub(entry.after)..entry.len, text);
             }
             operations.push(operation);
         }

@@ -1,116 +1,110 @@
-//! A hash of each author's changes, by which two copies see that they have different changes under one id.
+//! Hashes of an author's changes, by which two copies see that they have different changes under one id.
 //!
-//! The hash is a sum with one term for each inserted or deleted character. So it does not depend on how a
-//! copy has cut the changes into runs, and subtracting the latest terms gives the hash of any prefix. It
-//! detects accidents, and is not cryptographic.
+//! No hash depends on a deleted letter, because its reader could test guesses against it. So the receiver of
+//! news leaves out the letters that the sender has deleted. If it has forgotten further ones, the other direction
+//! of the synchronisation compares the letters. The hashes detect accidents, and are not cryptographic.
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
 use synod_vector_clock::ProcessId;
 
 use crate::{
-    Side, Text,
+    Change, DecodeError, ElementId, Operation, Text,
+    encoding::{Input, write_number},
     forget::FORGOTTEN,
     history::Run,
-    order::{Agents, ROOT},
+    order::ROOT,
     span::Id,
 };
 
-/// What a copy knows about the hash of one author's changes.
-#[derive(Clone, Copy, Debug)]
-struct AuthorHash {
-    /// The hash of all changes. After a forgotten character it is unknown, until a file or a peer tells it.
-    sum: Option<u64>,
-    /// The number of changes up to the last forgotten character. No shorter prefix has a known hash.
-    forgotten_until: u32,
+/// The hashes of successive changes. They do not depend on how a copy has cut the changes into runs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Hashes {
+    pub(crate) author: ProcessId,
+    pub(crate) changes: Range<u32>,
+    /// The hash of where each change inserts or deletes.
+    pub(crate) places: u32,
+    /// The hash of which inserted letters are deleted.
+    pub(crate) deleted: u32,
+    /// The hash of the other letters.
+    pub(crate) letters: u32,
 }
 
-const NO_CHANGES: AuthorHash = AuthorHash { sum: Some(0), forgotten_until: 0 };
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Hashes(Vec<AuthorHash>);
-
-impl Hashes {
-    fn of(&self, agent: u32) -> AuthorHash {
-        self.0.get(agent as usize).copied().unwrap_or(NO_CHANGES)
-    }
-
-    fn of_mut(&mut self, agent: u32) -> &mut AuthorHash {
-        let agent = agent as usize;
-        if self.0.len() <= agent {
-            self.0.resize(agent + 1, NO_CHANGES);
-        }
-        &mut self.0[agent]
-    }
-
-    /// Takes the hash of all of an author's changes from elsewhere, if it is unknown here.
-    pub(crate) fn learn(&mut self, agent: u32, hash: u64) {
-        self.of_mut(agent).sum.get_or_insert(hash);
-    }
-
-    /// Returns the length of the shortest prefix of an author's changes whose hash is known.
-    pub(crate) fn known_from(&self, agent: u32) -> Option<u32> {
-        let hash = self.of(agent);
-        hash.sum.map(|_| hash.forgotten_until)
-    }
+/// The deletions that only one of two copies has.
+#[derive(Default)]
+pub(crate) struct Unshared {
+    pub(crate) ours: Deletions,
+    pub(crate) theirs: Deletions,
 }
 
 impl Text {
-    /// Adds an author's next run to its hash. The history must not have the run yet.
-    pub(crate) fn hash_next(&mut self, agent: u32, run: Run, len: u32, text: &str) {
-        let after = self.history.known(agent);
-        let hash = self.hashes.of_mut(agent);
-        if let Some(byte) = text.rfind(FORGOTTEN) {
-            let before = text[..byte].chars().count() as u32;
-            *hash = AuthorHash { sum: None, forgotten_until: after + before + 1 };
-        } else if let Some(sum) = &mut hash.sum {
-            *sum = sum.wrapping_add(terms(&self.order.agents, after, run, len, text));
-        }
-    }
+    /// Hashes changes that this copy has, as a copy with these other deletions does.
+    pub(crate) fn hashes(&self, agent: u32, changes: Range<u32>, unshared: &Unshared) -> Hashes {
+        // Each copy numbers the replicas in its own way. The root differs from all characters by its time.
+        let process = |id: Id| if id == ROOT { 0 } else { self.order.agents.process(id.agent).0 };
+        let (mut places, mut deleted, mut letters) = (0, 0, 0);
+        let mut shown = String::new();
 
-    /// Returns the hash of an author's first `count` changes, if it is known. The time is linear in the
-    /// number of later changes.
-    pub(crate) fn hash_of(&self, agent: u32, count: u32) -> Option<u64> {
-        let hash = self.hashes.of(agent);
-        if count < hash.forgotten_until || count > self.history.known(agent) {
-            return None;
-        }
-        let mut sum = hash.sum?;
-        for entry in self.history.entries_beyond(agent, count) {
-            let entry = &self.history.entries[*entry as usize];
-            let skip = count.saturating_sub(entry.after);
-            let len = entry.len - skip;
-            let run = entry.run.cut(entry.len, skip, len);
-            let text = self.history.text(entry, skip, len);
-            sum = sum.wrapping_sub(terms(&self.order.agents, entry.after + skip, run, len, text));
-        }
-        Some(sum)
-    }
-}
-
-/// Returns the sum of the terms of a run, which follows `after` changes of its author.
-fn terms(agents: &Agents, after: u32, run: Run, len: u32, text: &str) -> u64 {
-    // Each copy numbers the replicas in its own way. The root differs from all characters by its time.
-    let process = |id: Id| if id == ROOT { ProcessId(0) } else { agents.process(id.agent) };
-    match run {
-        Run::Insert { first, mut parent, mut side } => {
-            let mut sum = 0u64;
-            for (offset, char) in (0..).zip(text.chars()) {
-                let id = first.plus(offset);
-                let times = u64::from(parent.time) << 32 | u64::from(id.time);
-                let content = u64::from(after + offset) << 32 | u64::from(char) << 1 | side as u64;
-                sum = sum.wrapping_add(mix(&[process(parent).0, times, content]));
-                parent = id;
-                side = Side::Right;
+        let entries = self.history.entries_beyond(agent, changes.start);
+        let entries = entries.iter().map(|entry| &self.history.entries[*entry as usize]);
+        for entry in entries.take_while(|entry| entry.after < changes.end) {
+            let part = changes.start.saturating_sub(entry.after)..entry.len.min(changes.end - entry.after);
+            for offset in part.clone() {
+                places = match entry.run.cut(entry.len, offset, 1) {
+                    Run::Insert { first, parent, side } => {
+                        mix(&[places, first.time.into(), process(parent), parent.time.into(), side as u64])
+                    }
+                    Run::Delete { first, .. } => mix(&[places, process(first), first.time.into()]),
+                };
             }
-            sum
+
+            shown.clear();
+            self.push_undeleted(entry, part.clone(), &mut shown);
+            let typed = self.history.text(entry, part.start, part.end - part.start);
+            for (offset, (shown, typed)) in part.zip(shown.chars().zip(typed.chars())) {
+                let name = self.element_id(entry.run.first().plus(offset));
+                let letter = if unshared.ours.contains(name) { typed } else { shown };
+                if letter == FORGOTTEN || unshared.theirs.contains(name) {
+                    deleted = mix(&[deleted, name.time]);
+                } else {
+                    letters = mix(&[letters, letter.into()]);
+                }
+            }
         }
-        Run::Delete { first, .. } => {
-            // A character's term is `edge(time + 1) - edge(time)`, so all inner edges of a run cancel.
-            let edge = |time: u32| mix(&[process(first).0, time.into()]);
-            edge(first.time + len).wrapping_sub(edge(first.time))
-        }
+
+        let author = self.order.agents.process(agent);
+        Hashes { author, changes, places: places as u32, deleted: deleted as u32, letters: letters as u32 }
     }
 }
 
-/// Hashes words by folded multiplication. Messages and files hold the results, so it must never change.
+/// The characters that a list of operations deletes, as runs of times. Both ends of an author's runs ascend.
+#[derive(Default)]
+pub(crate) struct Deletions(Vec<(ProcessId, Range<u64>)>);
+
+impl Deletions {
+    pub(crate) fn of(operations: &[Operation]) -> Deletions {
+        let mut runs = Vec::new();
+        for operation in operations {
+            if let Change::Delete { first, count, .. } = operation.change {
+                runs.push((first.process, first.time..first.time.saturating_add(count)));
+            }
+        }
+
+        runs.sort_unstable_by_key(|(author, times)| (*author, times.start));
+        runs.dedup_by(|(author, times), (earlier_author, earlier)| {
+            author == earlier_author && times.end <= earlier.end
+        });
+        Deletions(runs)
+    }
+
+    fn contains(&self, name: ElementId) -> bool {
+        let index =
+            self.0.partition_point(|(author, times)| (*author, times.end) <= (name.process, name.time));
+        self.0.get(index).is_some_and(|(author, times)| *author == name.process && times.contains(&name.time))
+    }
+}
+
+/// Hashes words by folded multiplication. Messages hold the results, so it must never change.
 fn mix(words: &[u64]) -> u64 {
     const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
     let fold = |word: u64| {
@@ -118,4 +112,36 @@ fn mix(words: &[u64]) -> u64 {
         product as u64 ^ (product >> 64) as u64
     };
     fold(words.iter().fold(GOLDEN_RATIO, |hash, word| fold(hash ^ word)))
+}
+
+pub(crate) fn write_hashes(out: &mut Vec<u8>, hashes: &[Hashes]) {
+    write_number(out, hashes.len() as u64);
+    for Hashes { author, changes, places, deleted, letters } in hashes {
+        write_number(out, author.0);
+        for number in [changes.start, changes.end, *places, *deleted, *letters] {
+            write_number(out, number.into());
+        }
+    }
+}
+
+pub(crate) fn read_hashes(input: &mut Input<'_>) -> Result<Vec<Hashes>, DecodeError> {
+    let mut hashes = Vec::new();
+    for _ in 0..input.number()? {
+        hashes.push(Hashes {
+            author: ProcessId(input.number()?),
+            changes: input.count()?..input.count()?,
+            places: input.count()?,
+            deleted: input.count()?,
+            letters: input.count()?,
+        });
+    }
+    Ok(hashes)
+}
+
+/// Skips the hashes in a file or in news of an earlier release, which covered deleted letters.
+pub(crate) fn skip_old_hashes(input: &mut Input<'_>) -> Result<(), DecodeError> {
+    for _ in 0..input.number()? {
+        let _author_count_and_hash = (input.number()?, input.number()?, input.number()?);
+    }
+    Ok(())
 }

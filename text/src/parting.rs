@@ -32,11 +32,6 @@ impl Text {
 
         let Agreement { equal_until, differs_at } =
             self.sessions.compare(agent, other.sessions.of(their_agent));
-        let hash = self.hash_of(agent, shared);
-        if differs_at.is_none() && hash.is_some() && hash == other.hash_of(their_agent, shared) {
-            return Parting::default();
-        }
-
         let differs = |position: &u32| self.contradicts(&theirs.get(*position));
         let at = (0..differs_at.unwrap_or(shared)).find(differs).or(differs_at);
         // A difference within one session means that a process was restored with its memory.

@@ -3,7 +3,6 @@ use std::collections::BTreeMap;
 
 use crate::{
     Text, TextError,
-    forget::FORGOTTEN,
     history::{Entry, Run},
     order::ROOT,
     span::Id,
@@ -106,14 +105,7 @@ impl Recovery<'_> {
     fn redo(&mut self, entry: &Entry, offset: u32) -> Result<(), TextError> {
         match entry.run.cut(entry.len, offset, 1) {
             Run::Insert { first, parent, side } => {
-                let mut letter = self.other.history.text(entry, offset, 1);
-                // No copy could compute the hash of a new placeholder, so a letter that is about to be deleted
-                // gets some content.
-                if letter.starts_with(FORGOTTEN)
-                    && self.other.index_of(self.other.element_id(first)).is_none()
-                {
-                    letter = " ";
-                }
+                let letter = self.other.history.text(entry, offset, 1);
                 let new = self.text.next_id();
                 let parent = self.id_here(parent)?;
                 self.text.change_by_id(Run::Insert { first: new, parent, side }, letter)?;

@@ -6,8 +6,8 @@
 //!
 //! The sessions of each replica follow the deflated part. A file of 0.1.3 or earlier may lack them.
 //!
-//! Format 2 is for a text with forgotten characters. Its deflated part begins with the hashes of those
-//! authors' changes that no session vouches for, since they cannot be computed from the rest.
+//! Format 2 is for a text with forgotten characters. Its deflated part begins with a list of hashes, which only
+//! earlier releases filled.
 //!
 //! An edit whose author knew all of the history before it is written by index, such as "three characters at
 //! 17". Loading the text carries it out again. All other edits are written with the names of the characters.
@@ -15,8 +15,7 @@
 //! The history is stored in three columns: a header for each run of edits, the indexes (each as its
 //! difference from the expected one), and the edits by name.
 use std::{
-    collections::{BTreeMap, BTreeSet},
-    hash::{BuildHasher, RandomState},
+    collections::BTreeMap,
     io::{Read, Write},
 };
 
@@ -26,47 +25,36 @@ use synod_vector_clock::ProcessId;
 use crate::{
     Change, DecodeError, Operation, Text,
     encoding::{Input, open, seal, write_number, write_operation, write_signed},
+    forget::FORGOTTEN,
+    hashes::skip_old_hashes,
     history::{Entry, Run},
     inserted::split_chars,
     sessions::{read_sessions, write_sessions},
-    sync::{read_hashes, write_hashes},
+    text::draw_id,
 };
 
 const TEXT: u8 = b'T';
-const WITHOUT_HASHES: u8 = 1;
-const WITH_HASHES: u8 = 2;
+const WHOLE: u8 = 1;
+const WITH_FORGOTTEN: u8 = 2;
 
 impl Text {
     /// Serializes the text with its history, but without the content of deleted characters. A copy that
     /// [loads](Text::load) the file has *forgotten* them. It keeps their ids and places, and so still merges
     /// with every other copy.
     ///
-    /// The file shows how much was deleted, and where. If this copy got all changes of an author through
-    /// [`apply`](Text::apply) or from a file without tags, and 100 of their letters are deleted, it also has a
-    /// 64-bit hash of these changes. That confirms only a guess of all those letters at once.
+    /// The file shows how much was deleted, and where.
     pub fn save(&self) -> Vec<u8> {
         let mut inserted = String::new();
-        let mut forgetting = BTreeSet::new();
-        for entry in &self.history.entries {
-            if self.push_undeleted(entry, 0, &mut inserted) {
-                forgetting.insert(entry.agent);
-            }
-        }
-
-        let mut hashes = Vec::new();
-        for agent in &forgetting {
-            hashes.extend(self.hash_unless_tagged(*agent));
-        }
-        hashes.sort_unstable();
-        let format = if forgetting.is_empty() { WITHOUT_HASHES } else { WITH_HASHES };
-
         let mut writer = HistoryWriter::default();
         for entry in &self.history.entries {
+            self.push_undeleted(entry, 0..entry.len, &mut inserted);
             writer.write(self, entry);
         }
+        let format = if inserted.contains(FORGOTTEN) { WITH_FORGOTTEN } else { WHOLE };
+
         let mut out = Vec::new();
-        if format == WITH_HASHES {
-            write_hashes(&mut out, &hashes);
+        if format == WITH_FORGOTTEN {
+            write_number(&mut out, 0);
         }
         write_number(&mut out, writer.agents.len() as u64);
         for agent in &writer.agents {
@@ -96,9 +84,7 @@ impl Text {
     /// # Errors
     /// Fails if [`save`](Text::save) did not write the bytes.
     pub fn load(replica: ProcessId, bytes: &[u8]) -> Result<Text, DecodeError> {
-        // Small ids keep their order, so the result of concurrent edits does not depend on the draw.
-        let drawn = RandomState::new().hash_one(bytes.len()) as u32;
-        Text::resume(ProcessId(replica.0.rotate_left(32) ^ u64::from(drawn)), bytes)
+        Text::resume(draw_id(replica), bytes)
     }
 
     /// Loads a saved text, which edits under exactly this id. The file must have every edit that the id ever
@@ -107,7 +93,7 @@ impl Text {
     /// # Errors
     /// Fails if [`save`](Text::save) did not write the bytes.
     pub fn resume(replica: ProcessId, bytes: &[u8]) -> Result<Text, DecodeError> {
-        let (format, mut input) = open(TEXT, WITH_HASHES, bytes)?;
+        let (format, mut input) = open(TEXT, WITH_FORGOTTEN, bytes)?;
         let len = input.number()?;
         // Deflate makes bytes a thousand times smaller at most, so this bounds the memory that few bytes can
         // ask for.
@@ -122,7 +108,9 @@ impl Text {
         }
 
         let mut input = Input(&content);
-        let hashes = if format == WITH_HASHES { read_hashes(&mut input)? } else { Vec::new() };
+        if format == WITH_FORGOTTEN {
+            skip_old_hashes(&mut input)?;
+        }
         let mut processes = Vec::new();
         for _ in 0..input.number()? {
             processes.push(ProcessId(input.number()?));
@@ -135,12 +123,9 @@ impl Text {
         let indexes = column()?;
         let named = column()?;
         let rest = input.text(input.0.len() as u64)?;
-        let mut text = Text::new(replica);
+        let mut text = Text::with_id(replica);
         HistoryReader { processes: &processes, runs, indexes, named, rest, agent: 0, expected: 0 }
             .read(&mut text)?;
-        for hash in hashes {
-            text.learn(hash);
-        }
 
         if !after_deflated.0.is_empty() {
             for process in processes {

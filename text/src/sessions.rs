@@ -6,7 +6,7 @@
 //! 1. If two copies have one change in different sessions, its id was used twice.
 //! 2. If they have it in the same session, they agree on all changes of its author up to that one.
 //!
-//! A hash cannot say this about forgotten text, because a peer may have any prefix of it, and a hash of each
+//! A hash cannot say this about deleted text, because a peer may have any prefix of it, and a hash of each
 //! prefix would be the text itself. Files and news carry sessions. An `Operation` has no room for them.
 use std::{
     hash::{BuildHasher, RandomState},
@@ -56,7 +56,7 @@ pub(crate) struct Agreement {
 
 impl Text {
     /// Gives the next edits this tag in place of a random one; see [`merge`](Text::merge). Draw it anew after
-    /// each `new`, `resume` or `clone`.
+    /// each `with_id`, `resume` or `clone`.
     ///
     /// A deterministic simulation needs this, and so does a target on which `RandomState` is not random.
     pub fn begin_session(&mut self, tag: u32) {

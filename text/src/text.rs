@@ -1,5 +1,9 @@
 //! The text, with local edits by index and remote operations.
-use std::{fmt, ops::Range};
+use std::{
+    fmt,
+    hash::{BuildHasher, RandomState},
+    ops::Range,
+};
 
 use synod_vector_clock::{Dot, ProcessId, VersionVector};
 
@@ -7,7 +11,6 @@ use crate::{
     Change, Edit, Operation, Place, Side, TextError,
     content::Content,
     forget::may_be_equal,
-    hashes::Hashes,
     history::{Entry, History, Run},
     inserted::split_chars,
     order::{Order, Placed, ROOT},
@@ -28,7 +31,6 @@ pub struct Text {
     pub(crate) order: Order,
     /// The changes, as runs.
     pub(crate) history: History,
-    pub(crate) hashes: Hashes,
     pub(crate) sessions: Sessions,
     /// The visible text.
     content: Content,
@@ -38,9 +40,14 @@ pub struct Text {
 
 /// Reading and editing.
 impl Text {
-    /// Creates an empty text. The replica's number belongs to this copy alone, and to no clone of it that is
-    /// edited.
+    /// Creates an empty text, which edits under a new [id](Text::replica), drawn at random from `replica`. So a
+    /// device that has lost its file may begin again with the same number.
     pub fn new(replica: ProcessId) -> Text {
+        Text::with_id(draw_id(replica))
+    }
+
+    /// Creates an empty text that edits under exactly this id, which must never have made an edit.
+    pub fn with_id(replica: ProcessId) -> Text {
         let mut order = Order::default();
         let agent = order.agents.find_or_add(replica);
         Text {
@@ -48,7 +55,6 @@ impl Text {
             agent,
             order,
             history: History::default(),
-            hashes: Hashes::default(),
             sessions: Sessions::default(),
             content: Content::default(),
             typing: None,
@@ -117,13 +123,6 @@ impl Text {
             && (by, end) == (agent, index)
         {
             // The next letters of a run: it only gets longer.
-            let first = Id { agent, time: self.order.latest + 1 };
-            self.hash_next(
-                agent,
-                Run::Insert { first, parent: first.previous(), side: Side::Right },
-                len,
-                text,
-            );
             self.typing = Some((agent, index + count, self.order.extend(gap, len)));
             self.history.extend(len);
             self.history.inserted.push(text);
@@ -210,9 +209,8 @@ impl Text {
         self.in_session(|this| this.carry_out(entry, text, this.replica, None))
     }
 
-    /// Adds a change to the history, and to the hash of its author.
+    /// Adds a change with its text to the history.
     fn record(&mut self, entry: Entry, text: &str) {
-        self.hash_next(entry.agent, entry.run, entry.len, text);
         self.history.inserted.push(text);
         self.history.push(entry);
     }
@@ -243,8 +241,8 @@ impl Text {
     /// Returns the operations that a replica with this version does not have, causes first. A character
     /// that has been deleted comes as U+FFFF, and a later operation of the list deletes it.
     ///
-    /// A version only counts changes, so this cannot notice that two copies share an id.
-    /// [`news_for`](Text::news_for) does.
+    /// A version only counts changes. A program that [keeps its id](Text::resume) should use
+    /// [`news_for`](Text::news_for), which notices if two copies share one.
     pub fn since(&self, version: &VersionVector) -> Vec<Operation> {
         let mut news = Vec::new();
         // Both lists have the replicas in the same order.
@@ -583,6 +581,13 @@ impl Text {
     pub(crate) fn element_id(&self, id: Id) -> crate::ElementId {
         crate::ElementId { time: id.time.into(), process: self.order.agents.process(id.agent) }
     }
+}
+
+/// Draws an id for a replica. Small numbers keep their order, so the result of concurrent edits does not depend
+/// on the draw.
+pub(crate) fn draw_id(replica: ProcessId) -> ProcessId {
+    let drawn = RandomState::new().hash_one(replica) as u32;
+    ProcessId(replica.0.rotate_left(32) ^ u64::from(drawn))
 }
 
 impl fmt::Display for Text {

@@ -39,7 +39,7 @@ fn an_operation_with_a_gap_before_it_waits_for_the_one_before() {
     at_anna.insert(0, "two ").unwrap();
     let second = at_anna.since(&version);
 
-    let mut at_ben = Text::new(BEN);
+    let mut at_ben = Text::with_id(BEN);
     assert_eq!(
         refused(&mut at_ben, &second[0]),
         TextError::Gap { replica: ANNA, known: 0, expected_after: 3 }
@@ -52,12 +52,12 @@ fn an_operation_with_a_gap_before_it_waits_for_the_one_before() {
 #[test]
 fn an_operation_waits_for_what_its_author_had_seen() {
     let at_anna = text_with(ANNA.0, "one");
-    let mut at_ben = Text::new(BEN);
+    let mut at_ben = Text::with_id(BEN);
     sync_from(&mut at_ben, &at_anna);
     at_ben.insert(3, "!").unwrap();
     let exclamation = at_ben.since(&at_anna.version());
 
-    let mut at_carl = Text::new(ProcessId(3));
+    let mut at_carl = Text::with_id(ProcessId(3));
     let missing = Dot { process: ANNA, counter: 3 };
     assert_eq!(refused(&mut at_carl, &exclamation[0]), TextError::NotSeenYet(missing));
 }
@@ -68,7 +68,7 @@ fn a_replica_number_that_two_copies_use_is_found_out() {
     let same_number = text_with(ANNA.0, "two!");
     assert_eq!(refused(&mut at_anna, &all(&same_number)[0]), TextError::ReplicaUsedTwice(ANNA));
 
-    let mut at_ben = Text::new(BEN);
+    let mut at_ben = Text::with_id(BEN);
     at_ben.apply(&all(&at_anna)[0]).unwrap();
     assert_eq!(refused(&mut at_ben, &all(&same_number)[0]), TextError::ReplicaUsedTwice(ANNA));
 

@@ -19,7 +19,7 @@ struct Editor {
 
 impl Editor {
     fn new(replica: u64) -> Editor {
-        Editor { text: Text::new(ProcessId(replica)), shown: Vec::new(), cursors: Vec::new() }
+        Editor { text: Text::with_id(ProcessId(replica)), shown: Vec::new(), cursors: Vec::new() }
     }
 
     /// Own changes are shown before the text knows of them.
@@ -230,7 +230,7 @@ fn what_a_copy_made_itself() {
 
 #[test]
 fn nothing_is_undone_in_another_text() {
-    let mut text = Text::new(ProcessId(1));
+    let mut text = Text::with_id(ProcessId(1));
     let mut undo = Undo::default();
     undo.insert(&mut text, 0, "one two").expect("an empty text");
     undo.delete(&mut text, 3..7).expect("the range is within the text");

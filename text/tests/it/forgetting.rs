@@ -13,7 +13,7 @@ use crate::{
 #[test]
 fn a_note_that_was_rewritten_50_times_is_saved_small() {
     let mut random = Xoshiro256PlusPlus::seed_from_u64(1);
-    let mut note = Text::new(ProcessId(1));
+    let mut note = Text::with_id(ProcessId(1));
     for _ in 0..=50 {
         let draft: String = (0..2_000).map(|_| random.random_range('a'..='z')).collect();
         note.delete(0..note.len()).unwrap();
@@ -35,36 +35,26 @@ fn with_deleted_secret() -> (Text, Text) {
 
 #[test]
 fn neither_a_file_nor_a_message_has_the_deleted_text_or_its_hash() {
-    let written = |secret| {
-        let mut text = Text::new(ProcessId(1));
+    let written = |secret: &str| {
+        let mut text = Text::with_id(ProcessId(1));
         text.begin_session(7);
         text.insert(0, secret).unwrap();
-        text.delete(4..8).unwrap();
-        let news = text.news_for(&Text::new(ProcessId(2)).summary());
+        let with_secret = text.summary();
+        text.delete(4..text.len()).unwrap();
+        let news = text.news_for(&Text::with_id(ProcessId(2)).summary());
 
         // This copy has heard each key press, and no session.
-        let mut listener = Text::new(ProcessId(3));
+        let mut listener = Text::with_id(ProcessId(3));
         for operation in text.made_since(0) {
             listener.apply(&operation).unwrap();
         }
-        let relayed = (listener.save(), listener.news_for(&Text::new(ProcessId(2)).summary()));
-        (text.save(), news.to_bytes(), all(&text), text.news_for(&copy_of(&text, 2).summary()), relayed)
+        let relayed = (listener.save(), listener.news_for(&Text::with_id(ProcessId(2)).summary()));
+        (text.save(), news.to_bytes(), all(&text), text.news_for(&with_secret), relayed)
     };
-    assert_eq!(written("pin 4711"), written("pin 0815"));
-}
-
-#[test]
-fn a_long_history_without_sessions_is_not_repeated() {
-    let mut text = Text::new(ProcessId(1));
-    text.insert(0, &"a".repeat(200)).unwrap();
-    text.delete(0..100).unwrap();
-    let mut listener = Text::new(ProcessId(2));
-    for operation in text.made_since(0) {
-        listener.apply(&operation).unwrap();
+    for times in [1, 100] {
+        let [one, other] = ["4711", "0815"].map(|pin| written(&format!("pin {}", pin.repeat(times))));
+        assert_eq!(one, other);
     }
-
-    let loaded = copy_of(&listener, 3);
-    assert_eq!(loaded.news_for(&copy_of(&listener, 4).summary()).operations(), []);
 }
 
 #[test]
@@ -91,7 +81,7 @@ fn placeholders_and_the_real_text_may_come_in_any_order() {
 #[test]
 fn a_forgotten_typo_does_not_make_the_news_longer() {
     let (mut text, _) = with_deleted_secret();
-    let mut peer = Text::new(ProcessId(2));
+    let mut peer = Text::with_id(ProcessId(2));
     for _ in 0..3 {
         text.insert(0, "ab").unwrap();
         text.delete(1..2).unwrap();
@@ -102,24 +92,12 @@ fn a_forgotten_typo_does_not_make_the_news_longer() {
 }
 
 #[test]
-fn changes_without_a_session_are_compared_only_once() {
+fn changes_without_a_session_are_not_repeated() {
     let (text, behind) = with_deleted_secret();
-    let small = copy_of(&text, 4);
-    // This copy gets placeholders without a hash, and has sessions only for what came before them.
-    let mut partly_tagged = behind.clone();
-    sync_from(&mut partly_tagged, &small);
-
-    let cases = [
-        (untagged_copy_of(&behind, 5), all(&small)),
-        (untagged_copy_of(&small, 5), all(&small)),
-        (partly_tagged, small.since(&behind.version())),
-    ];
-    for (mut peer, compared) in cases {
-        assert_eq!(merge_from(&mut peer, &small).unwrap().operations(), compared);
-        assert_eq!(peer.to_string(), "pin is gone");
-        assert_eq!(merge_from(&mut peer, &small).unwrap().operations(), []);
-        assert_eq!(merge_from(&mut peer, &text).unwrap().operations(), []);
-    }
+    let sender = untagged_copy_of(&text, 4);
+    let mut peer = untagged_copy_of(&behind, 5);
+    assert_eq!(merge_from(&mut peer, &sender).unwrap().operations(), text.since(&behind.version()));
+    assert_eq!(merge_from(&mut peer, &sender).unwrap().operations(), []);
 }
 
 proptest! {

@@ -13,7 +13,7 @@ use synod_text::{News, Operation, ProcessId, Summary, Text, TextError, VersionVe
 
 /// Returns a text into which this replica has written.
 fn text_with(replica: u64, content: &str) -> Text {
-    let mut text = Text::new(ProcessId(replica));
+    let mut text = Text::with_id(ProcessId(replica));
     text.insert(0, content).expect("an empty text");
     text
 }
@@ -30,7 +30,7 @@ fn sync_from(text: &mut Text, other: &Text) {
 
 /// Returns a copy that has got all changes as operations, and so knows none of their sessions.
 fn untagged_copy_of(text: &Text, replica: u64) -> Text {
-    let mut copy = Text::new(ProcessId(replica));
+    let mut copy = Text::with_id(ProcessId(replica));
     sync_from(&mut copy, text);
     copy
 }

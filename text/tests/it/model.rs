@@ -58,7 +58,7 @@ impl Trial {
     /// Returns three replicas that have taken these steps.
     pub(crate) fn after(steps: &[Step]) -> Trial {
         // The ids are out of order, so that an order by arrival differs from the order by id.
-        let replica = |number| (Text::new(ProcessId(number)), Fugue::default());
+        let replica = |number| (Text::with_id(ProcessId(number)), Fugue::default());
         let mut trial = Trial([7, 2, 5].map(replica).into());
         steps.iter().for_each(|step| trial.execute(step));
         trial
@@ -154,7 +154,7 @@ proptest! {
         let known = [7, 2, 5].map(ProcessId).into_iter().zip(cuts);
         let late = text.since(&VersionVector::of(known).unwrap());
 
-        let mut other = Text::new(ProcessId(9));
+        let mut other = Text::with_id(ProcessId(9));
         let operations = decode(&encode(&all(text))).unwrap();
         prop_assert_eq!(&operations, &all(text));
         for operation in operations.iter().chain(&late).chain(&operations) {

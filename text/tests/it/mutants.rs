@@ -139,7 +139,7 @@ fn altered_operations_with_a_right_checksum_are_refused_or_carried_out() {
             let mut altered = message[HEAD..].to_vec();
             random.alter(&mut altered);
             let Ok(operations) = decode(&with_checksum(b'O', 1, &altered)) else { continue };
-            let mut other = Text::new(ProcessId(9));
+            let mut other = Text::with_id(ProcessId(9));
             for operation in &operations {
                 let before = other.version();
                 match other.apply(operation) {
@@ -167,7 +167,7 @@ fn altered_summaries_and_news_with_a_right_checksum_are_refused_or_carried_out()
     let mut refused = 0;
     for text in samples(10) {
         let sender = copy_of(&text, 8);
-        let mut receiver = Text::new(ProcessId(9));
+        let mut receiver = Text::with_id(ProcessId(9));
         let operations = all(&text);
         operations[..operations.len().div_ceil(2)].iter().for_each(|it| receiver.apply(it).unwrap());
         let summary = receiver.summary().to_bytes();
@@ -176,7 +176,7 @@ fn altered_summaries_and_news_with_a_right_checksum_are_refused_or_carried_out()
         let mut altered = |bytes: &[u8]| {
             let mut content = bytes[HEAD..].to_vec();
             random.alter(&mut content);
-            with_checksum(bytes[0], 1, &content)
+            with_checksum(bytes[0], bytes[1], &content)
         };
         for _ in 0..100 {
             let answer = Summary::from_bytes(&altered(&summary)).map(|summary| sender.news_for(&summary));

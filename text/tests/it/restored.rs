@@ -47,16 +47,19 @@ fn recovered(laptop: &Text, phone: &mut Text) -> String {
 }
 
 #[test]
-fn a_loaded_backup_keeps_every_edit_without_a_merge() {
-    let mut laptop = text_with(LAPTOP, "Pay ");
-    let mut restored = Text::load(ProcessId(LAPTOP), &laptop.save()).unwrap();
-    laptop.insert(4, "900").unwrap();
-    restored.insert(4, "150 or ").unwrap();
+fn a_loaded_backup_and_an_empty_copy_keep_every_edit_without_a_merge() {
+    let mut laptop = Text::new(ProcessId(LAPTOP));
+    let backup = laptop.save();
+    laptop.insert(0, "900").unwrap();
 
-    let mut phone = untagged_copy_of(&laptop, PHONE);
-    sync_from(&mut phone, &restored);
-    sync_from(&mut restored, &phone);
-    assert_eq!([phone, restored].map(|text| text.to_string()), ["Pay 150 or 900"; 2]);
+    for mut restored in [Text::load(ProcessId(LAPTOP), &backup).unwrap(), Text::new(ProcessId(LAPTOP))] {
+        restored.insert(0, "150").unwrap();
+        let mut phone = untagged_copy_of(&laptop, PHONE);
+        sync_from(&mut phone, &restored);
+        sync_from(&mut restored, &phone);
+        assert_eq!(phone.to_string(), restored.to_string());
+        assert!(["150900", "900150"].contains(&phone.to_string().as_str()));
+    }
 }
 
 #[test]
@@ -138,6 +141,32 @@ fn without_sessions_a_letter_in_doubt_stays() {
     }
 }
 
+#[test]
+fn without_sessions_a_deletion_of_other_letters_hides_no_difference() {
+    let ending = " for lunch".repeat(10);
+    let (mut laptop, phone) = restored(types(4, &format!("100{ending}")), types(4, &format!("250{ending}")));
+    let mut phone = untagged_copy_of(&phone, PHONE);
+    phone.delete(0..1).unwrap();
+    both_refuse(&laptop, &phone);
+
+    // A copy that has forgotten the deleted letter leaves the comparison to the other.
+    let mut phone = copy_of(&phone, PHONE);
+    merge_from(&mut phone, &laptop).unwrap();
+    assert_eq!(merge_from(&mut laptop, &phone), Err(TextError::ReplicaUsedTwice(ProcessId(LAPTOP))));
+}
+
+#[test]
+fn a_process_that_is_restored_with_its_memory_is_noticed() {
+    let [laptop, restored] = ["100", "250"].map(|amount| {
+        let mut text = Text::with_id(ProcessId(LAPTOP));
+        text.begin_session(7);
+        text.insert(0, &format!("Payy {amount}")).unwrap();
+        text.delete(3..4).unwrap();
+        text
+    });
+    both_refuse(&restored, &copy_of(&laptop, PHONE));
+}
+
 /// This pins the limit that the documentation of `merge` states.
 #[test]
 fn without_sessions_forgotten_letters_can_hide_a_reused_id() {
@@ -194,7 +223,7 @@ fn the_reused_id_cannot_recover() {
 #[test]
 fn the_latest_file_may_keep_its_id() {
     let laptop = text_with(LAPTOP, "Pay ");
-    let mut phone = Text::new(ProcessId(PHONE));
+    let mut phone = Text::with_id(ProcessId(PHONE));
     sync_from(&mut phone, &laptop);
     let mut laptop = copy_of(&laptop, LAPTOP);
     laptop.insert(4, "100").unwrap();
@@ -223,7 +252,7 @@ impl Household {
     fn new(seed: u64) -> Household {
         Household {
             random: Xoshiro256PlusPlus::seed_from_u64(seed),
-            devices: (1..=DEVICES as u64).map(|id| Text::new(ProcessId(id))).collect(),
+            devices: (1..=DEVICES as u64).map(|id| Text::with_id(ProcessId(id))).collect(),
             alive: BTreeSet::new(),
             next_letter: '一',
             next_id: 100,
@@ -314,7 +343,7 @@ fn honest_copies_are_never_accused() {
         household.live(true);
         household.live(true);
 
-        let mut whole = Text::new(ProcessId(50));
+        let mut whole = Text::with_id(ProcessId(50));
         for device in &household.devices {
             merge_from(&mut whole, device).unwrap();
         }

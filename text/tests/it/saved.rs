@@ -1,9 +1,9 @@
 //! A text and messages that earlier versions wrote: they open as they were.
 //!
 //! The hex dumps pin the binary formats of a saved text and of its encoded operations.
-use synod_text::{ProcessId, Text, decode, encode};
+use synod_text::{News, ProcessId, Summary, Text, decode, encode};
 
-use crate::{all, copy_of};
+use crate::{all, copy_of, text_with};
 
 /// Three people edited at the same time: forwards, backwards, with the backspace key, and over each other's
 /// words.
@@ -21,6 +21,9 @@ const SMALL_TEXT: &str = "\
 const SUMMARY: &str = "53010e50ba5b01160d0000020901000080808080802003010000";
 const NEWS: &str =
     "4e013b0710a0030116f98ab7d4fff985a6fe0102098c9df8bbf9ff8df79d0180808080802003e1e5c7f0a5cfbb94be0100";
+/// The answer to that summary, with hashes that leave out deleted letters.
+const NEWS_OF_FORMAT_2: &str = "\
+    4e02ad5288bd0301001696bdce9b0cd3f097c003d0e2b4f202020009d497948d0f0083de849c0e8080808080200003e3a5e2cf0100c1c192a00b00";
 /// One replica typed "Pay " and "100" in two sessions, and the answer to its own summary.
 const TAGGED_TEXT: &str = "540128458ec10e636464b46064600848ac543034300000020004c67caf810359650458";
 const TAGGED_NEWS: &str = "4e013780943801010789aac7a3c5c19b912d010101040359650458";
@@ -36,12 +39,12 @@ fn a_text_opens_with_its_history() {
     let text = Text::load(ProcessId(9), &bytes(TEXT)).expect("it was saved");
     assert_eq!(text.to_string(), EXPECTED_TEXT);
 
-    let mut heard = Text::new(ProcessId(9));
+    let mut heard = Text::with_id(ProcessId(9));
     let operations = decode(&bytes(MESSAGE)).expect("it was sent");
     assert_eq!(encode(&operations), bytes(MESSAGE), "the same operations in the same form");
     operations.iter().for_each(|operation| heard.apply(operation).expect("causes came first"));
     assert_eq!((heard.to_string(), all(&heard)), (EXPECTED_TEXT.into(), all(&text)));
-    heard.merge(&text.news_for(&heard.summary())).expect("the hashes of the deleted text are equal too");
+    heard.merge(&text.news_for(&heard.summary())).expect("the hashes are equal");
     assert_eq!(copy_of(&heard, 8).to_string(), EXPECTED_TEXT);
 }
 
@@ -50,25 +53,29 @@ fn a_text_opens_with_its_history() {
 fn a_text_without_deleted_characters_opens_with_the_hashes_of_the_whole() {
     let small = Text::load(ProcessId(8), &bytes(SMALL_TEXT)).expect("it was saved");
     assert_eq!(small.to_string(), EXPECTED_TEXT);
-    assert_eq!(small.summary().to_bytes(), bytes(SUMMARY));
+    assert_eq!(Summary::from_bytes(&bytes(SUMMARY)), Ok(small.summary()));
 
     let whole = Text::load(ProcessId(9), &bytes(TEXT)).expect("it was saved");
-    for text in [&small, &whole] {
-        assert_eq!(text.news_for(&small.summary()).to_bytes(), bytes(NEWS));
+    for mut text in [small.clone(), whole] {
+        assert_eq!(text.news_for(&small.summary()).to_bytes(), bytes(NEWS_OF_FORMAT_2));
+        text.merge(&News::from_bytes(&bytes(NEWS)).expect("it was sent")).expect("the changes are the same");
     }
 }
 
 #[test]
 fn a_text_opens_with_its_sessions() {
-    let text = Text::load(ProcessId(9), &bytes(TAGGED_TEXT)).expect("it was saved");
+    let mut text = Text::load(ProcessId(9), &bytes(TAGGED_TEXT)).expect("it was saved");
     assert_eq!(text.to_string(), "Pay 100");
-    assert_eq!(text.news_for(&text.summary()).to_bytes(), bytes(TAGGED_NEWS));
+
+    let news = News::from_bytes(&bytes(TAGGED_NEWS)).expect("it was sent");
+    text.merge(&news).expect("the sessions are the same");
+    text_with(1, "Pay 100").merge(&news).expect_err("this text has another session");
 }
 
 #[test]
 fn the_same_edits_give_the_same_file_with_a_chosen_tag() {
     let file = |tag: u32| {
-        let mut text = Text::new(ProcessId(1));
+        let mut text = Text::with_id(ProcessId(1));
         text.begin_session(tag);
         text.insert(0, "Pay").expect("the index is valid");
         text.save()
