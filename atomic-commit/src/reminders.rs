@@ -25,7 +25,14 @@ pub(crate) struct HeldBack(BTreeMap<NodeId, BTreeSet<TxnId>>);
 /// of decisions that are held back.
 const LONGEST_PAUSE: usize = 8;
 
+/// A participant that lacks this many decisions gets no further transaction, which would only abort.
+const MAX_HELD_BACK: usize = 4_096;
+
 impl HeldBack {
+    pub(crate) fn is_full(&self, participants: &[NodeId]) -> bool {
+        participants.iter().filter_map(|node| self.0.get(node)).any(|lacked| lacked.len() >= MAX_HELD_BACK)
+    }
+
     /// Returns the `waiting` participants to which this decision is resent now, and holds it back for the
     /// others. A participant is due if it lacks no earlier decision, according to `earliest`.
     pub(crate) fn due(

@@ -3,7 +3,7 @@ use alloc::{format, string::String, sync::Arc, vec::Vec};
 use core::{fmt, ops::RangeInclusive};
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::ClientId;
+use synod_protocol::{ClientId, Effects, Node, flow::Limits, weight};
 
 use crate::Run;
 
@@ -51,6 +51,19 @@ impl MicroOp {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Transaction(pub Vec<MicroOp>);
+
+impl Transaction {
+    /// Returns whether a coordinator may begin this beside its `count` undecided ones. While other nodes are
+    /// down it may decide none, and must not fill its memory.
+    pub(crate) fn fits_beside<'a, N: Node>(
+        &self,
+        count: usize,
+        undecided: impl Iterator<Item = &'a Transaction>,
+        out: &Effects<N>,
+    ) -> bool {
+        Limits::of(out).admits(weight(self), count, undecided.map(weight))
+    }
+}
 
 /// One run of a client's call. A call that is tried again after its coordinator crashed may be another run.
 ///

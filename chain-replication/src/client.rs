@@ -9,10 +9,6 @@ use synod_protocol::{Caller, Effects, Seen, Shared, StateMachine, flow::Limits, 
 
 use crate::{Chain, Entry, event::ChainEvent, message::Body, record::Record};
 
-/// A head with this many unacknowledged updates accepts no more. It may be partitioned, and would keep them
-/// forever.
-const MAX_UNANSWERED: usize = 1024;
-
 impl<S: StateMachine> Chain<S> {
     /// "Update requests for objects are directed to the head, and query requests to the tail" (§2).
     ///
@@ -87,7 +83,7 @@ impl<S: StateMachine> Chain<S> {
         }
 
         // The head pushes back on clients while too many updates are unacknowledged.
-        if self.persistent.sent.len() >= out.threshold("unanswered_updates", MAX_UNANSWERED) {
+        if !self.has_room_for(command, out) {
             return out.redirect(from, None);
         }
         let index = self.last().next();

@@ -13,7 +13,7 @@ use synod_protocol::{
     replica::Replica,
 };
 
-use crate::{Chain, Config, Configuration, Configurations, Index, Persistent, Reads, RoleName};
+use crate::{Chain, Config, Configuration, Configurations, Entry, Index, Persistent, Reads, RoleName};
 
 /// A fact that only the status shows. No handler reads it, so nodes that differ only in it are equal, and the
 /// model checker visits them once.
@@ -127,7 +127,8 @@ impl<S: StateMachine> Chain<S> {
     pub fn status_report(&self, config: &Config, masters: &[NodeId]) -> Report {
         let is_in_chain = !matches!(self.role(), RoleName::Joining | RoleName::Outside);
         let last = self.last().0;
-        let mut report = Report::new().term(self.epoch().0);
+        let mut report = Report::new().term(self.epoch().0).unapplied(self.sent().map(Entry::weight));
+        report.head = self.configuration.serving_head();
         let masters = masters.into();
         let servers = config.servers.clone();
         report.needs.push(Need::Chain { masters, servers, least: config.least, is_in_chain, last });

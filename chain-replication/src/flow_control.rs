@@ -8,6 +8,8 @@
 //!    acknowledgements. A wrong guess only causes a needless copy.
 //! 4. *Large calls and answers are not relayed.* Each retry would send them between the servers once more,
 //!    and heartbeats would wait behind them. The client is redirected instead.
+//! 5. *The head's `Sent` is bounded,* and so is that of each later server, which is a part of it. While 16 MiB
+//!    are unacknowledged, clients are told to try again. `backlog` bounds what a tail keeps beyond that.
 //!
 //! None of this decides what is committed, so the spec knows nothing of it.
 use alloc::{collections::VecDeque, sync::Arc, vec::Vec};
@@ -20,6 +22,10 @@ use crate::{Body, Chain, Entry, Index, StatePiece};
 /// Data counts as lost after this many periods of `Timer::Resend` that had an answer and no progress. The
 /// answers to old probes come in one burst, which may span two periods.
 const DUPLICATES: u32 = 3;
+
+/// A head with this many unacknowledged updates accepts no more. It may be partitioned, and would keep them
+/// forever.
+const MAX_UNANSWERED: usize = 1024;
 
 /// The long messages that are on their way to the successor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -77,6 +83,14 @@ impl<C: Hash> Entry<C> {
 }
 
 impl<S: StateMachine> Chain<S> {
+    /// Returns whether the head takes one more update.
+    pub(crate) fn has_room_for(&self, update: &S::Command, out: &Effects<Self>) -> bool {
+        let unanswered = self.sent().len();
+        unanswered < out.threshold("unanswered_updates", MAX_UNANSWERED)
+            && Limits::of(out).admits(weight(update), unanswered, self.sent().map(Entry::weight))
+            && !self.holds_updates_back(out)
+    }
+
     /// Sends the successor updates, a state or a piece of one.
     pub(crate) fn send_data(&mut self, to: NodeId, body: Body<S>, bytes: usize, out: &mut Effects<Self>) {
         let limits = Limits::of(out);
@@ -98,8 +112,11 @@ impl<S: StateMachine> Chain<S> {
     }
 
     /// Answers a read, unless another node would have to relay a large answer.
-    pub(crate) fn reply_to_read(&self, to: Caller, query: impl Fn() -> S::Output, out: &mut Effects<Self>) {
-        match out.run_query(to, self.last().0, query) {
+    pub(crate) fn reply_to_read(&self, to: Caller, state: &S, read: &S::Command, out: &mut Effects<Self>) {
+        if to.via != self.id && state.query_size(read) > Some(Limits::PIECE_BYTES) {
+            return out.redirect(to, Some(self.id));
+        }
+        match out.run_query(to, self.last().0, state, read) {
             Some(output) if to.via == self.id || weight(&output) <= Limits::PIECE_BYTES => {
                 out.reply(to, output)
             }

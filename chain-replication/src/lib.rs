@@ -99,6 +99,7 @@ pub use node::{Chain, Timer};
 mod client;
 mod update;
 mod flow_control;
+mod backlog;
 mod read;
 mod reconfigure;
 

@@ -252,7 +252,7 @@ pub struct Detector {
     /// The servers heard since the last check. `None` until the first check, which suspects no server,
     /// because heartbeats have not been collected for a full interval yet.
     alive: Option<BTreeSet<NodeId>>,
-    /// The joining server, and the number of checks at which others waited for it.
+    /// The joining server, and the number of checks since its last progress at which others waited for it.
     joining: Option<(NodeId, u32)>,
     /// How often a server has given up its turn to join, since it was last in the chain.
     turns_lost: BTreeMap<NodeId, u32>,
@@ -267,10 +267,10 @@ pub const DEAF: u32 = 5;
 /// The name of a server's first disk.
 const FIRST_DISK: Time = Time(1);
 
-/// The timeout for a join while other servers wait to join, counted in detector checks. It doubles each time
-/// that the server's join times out. Another server then gets its turn, since this one may be partitioned
-/// from the tail, which the master cannot see.
-const CHECKS_TO_JOIN: u32 = 8;
+/// A join times out after this many checks of the detector without progress, if other servers wait to join.
+/// Another server then gets its turn, since this one may be partitioned from the tail. The limit doubles each
+/// time, because on a slow link even one piece may take longer.
+pub(crate) const CHECKS_TO_JOIN: u32 = 8;
 
 impl Detector {
     /// Counts a heartbeat as a sign of life, unless `unanswered` shows that the server no longer hears the
@@ -422,6 +422,16 @@ pub trait Master<S: StateMachine> {
     /// server has every committed update.
     fn on_joined(&mut self, epoch: Epoch, out: &mut Self::Out) {
         self.decide(Change::Promote { epoch }, out);
+    }
+
+    /// Extends the turn of the joining server. The tail of `epoch` reports that more of its state or its
+    /// updates have arrived.
+    fn on_join_progress(&mut self, epoch: Epoch) {
+        if epoch == self.decided().current.epoch
+            && let Some(detector) = self.detector()
+        {
+            detector.joining = None;
+        }
     }
 
     /// Runs the failure detector. Call it once per detection interval.

@@ -144,6 +144,8 @@ pub enum Body<S: StateMachine> {
     /// The joining server has this many pieces of the state after `index`. A late receipt only causes pieces
     /// to be resent, because the joining server accepts only the next piece, and acknowledges the whole state
     /// with an [`Ack`](Body::Ack).
+    ///
+    /// From the tail to the master, it only says that the joining server makes progress.
     #[message(kind = "Ack")]
     Received {
         /// The last update that the state includes.

@@ -1,15 +1,13 @@
 //! One node: its state, dispatch by message, and the rule for all servers: messages of other epochs are
 //! ignored.
-use alloc::{
-    boxed::Box,
-    collections::{BTreeMap, VecDeque},
-};
+use alloc::{boxed::Box, collections::BTreeMap};
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Effects, Node, NodeId, Replicated, Stable, StateMachine, Time, flow::Limits};
 
 use crate::{
     Config, Configuration, Detector, Entry, Epoch, Index, Reads, RoleName,
+    backlog::Backlog,
     deployment::ForStatus,
     event::{ChainEvent, View},
     master::Master as _,
@@ -30,13 +28,14 @@ pub struct Chain<S: StateMachine> {
     pub(crate) configuration: Configuration,
     /// The progress of this node's successor in this epoch.
     pub(crate) link: Link,
-    /// As a tail: the committed updates, ending at `acked`, that the joining server may still lack.
-    pub(crate) kept: VecDeque<Entry<S::Command>>,
+    /// As a tail: the committed updates that the joining server may still lack.
+    pub(crate) kept: Backlog<S::Command>,
     /// As a tail: the large state that the joining server is being sent.
     pub(crate) transfer: Option<Box<Transfer<S>>>,
     /// As a joining server: the large state that is arriving.
     pub(crate) reception: Option<Box<Reception<S>>>,
-    /// The reorder buffer: updates that arrived while an earlier one is missing.
+    /// The reorder buffer: updates that arrived while an earlier one is missing. The predecessor's window
+    /// bounds its bytes.
     pub(crate) early: BTreeMap<Index, Entry<S::Command>>,
     pub(crate) reads: WaitingReads<S::Command>,
     /// How many heartbeats were sent since the master was last heard.
@@ -114,7 +113,7 @@ impl<S: StateMachine> Node for Chain<S> {
             persistent: Stable::recovered(durable),
             configuration,
             link: Link::default(),
-            kept: VecDeque::new(),
+            kept: Backlog::default(),
             transfer: None,
             reception: None,
             early: BTreeMap::new(),
@@ -165,6 +164,9 @@ impl<S: StateMachine> Node for Chain<S> {
             Body::Hello { disk } if to_master => self.on_hello(from, *disk, out),
             Body::Confirm { round } if to_master => self.confirm(from, *epoch, *round, out),
             Body::Joined if to_master => self.on_joined(*epoch, out),
+            Body::Received { .. } if to_master && self.configuration.is_tail(from) => {
+                self.on_join_progress(*epoch);
+            }
             Body::Named { clock, disk } if by_master => self.on_named(*clock, *disk, out),
             Body::Welcome { disk, configuration } if by_master => self.on_welcome(*disk, configuration, out),
             Body::Configured(configuration) if by_master => {

@@ -20,8 +20,7 @@ use synod_protocol::{ClientId, Effects, NodeId, Replicated, StateMachine, fill_p
 
 use crate::{Body, Chain, ChainEvent, Entry, Index, Record};
 
-/// A state of more bytes than this goes in pieces.
-const LARGE: usize = 8 << 20;
+/// A state of more bytes than one piece goes in pieces, whose receipts show the transfer's progress.
 const PIECE_BYTES: usize = 1 << 20;
 
 /// A part of the state after the update `index`. Splitting that state is deterministic: every transfer of it
@@ -88,7 +87,7 @@ impl<S: StateMachine> Transfer<S> {
 impl<S: StateMachine> Chain<S> {
     /// Returns whether the state is too large for one message.
     pub(crate) fn sends_pieces(&self, out: &Effects<Self>) -> bool {
-        self.replicated().size_in_pieces() > Some(out.threshold("large_bytes", LARGE))
+        self.replicated().size_in_pieces() > Some(out.threshold("large_bytes", PIECE_BYTES))
     }
 
     /// Returns whether a transfer is in progress whose state is newer than the joining server's history,
@@ -110,10 +109,6 @@ impl<S: StateMachine> Chain<S> {
 
     /// Freezes a copy of the state for the joining server.
     fn begin_transfer(&mut self, joining: NodeId, out: &mut Effects<Self>) -> Box<Transfer<S>> {
-        // The server was already sent a state in this epoch, so the tail keeps more updates for it this time.
-        if self.link.catch_up.is_some() {
-            self.link.fell_behind += 1;
-        }
         self.link.has = None;
         self.begin_to_catch_up(joining, out);
 
@@ -136,6 +131,7 @@ impl<S: StateMachine> Chain<S> {
     pub(crate) fn on_received(&mut self, from: NodeId, index: Index, pieces: u64, out: &mut Effects<Self>) {
         if self.configuration.is_joining(from) {
             self.link.in_flight.note_answer();
+            self.link.has_answered = true;
         }
         let Some(transfer) = &mut self.transfer else { return };
         if !self.configuration.is_joining(from) || transfer.piece.index != index {
@@ -147,6 +143,10 @@ impl<S: StateMachine> Chain<S> {
             return;
         }
 
+        // Only the first arrival of a piece makes room for further updates.
+        if wanted + 1 == transfer.starts.len() as u64 {
+            self.kept.earn(transfer.piece.weight());
+        }
         transfer.cut(wanted, out);
         let piece = transfer.piece.clone();
         let bytes = piece.weight();

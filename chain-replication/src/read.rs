@@ -16,10 +16,10 @@
 //! The old tail cannot be asked to agree before an epoch ends, because a dead one never does. Each request
 //! has a number that no earlier incarnation of its server used, because a reply from before a restart says
 //! nothing about the present.
-use alloc::{collections::BTreeMap, vec::Vec};
+use alloc::{borrow::Cow, collections::BTreeMap, vec::Vec};
 use core::mem;
 
-use synod_protocol::{Caller, ClientId, Effects, NodeId, StateMachine};
+use synod_protocol::{Caller, ClientId, Effects, NodeId, Replicated, StateMachine, flow::Limits, weight};
 
 use crate::{Chain, Epoch, Index, Reads, Round, event::ChainEvent, message::Body};
 
@@ -108,7 +108,7 @@ impl<S: StateMachine> Chain<S> {
         // An eventually consistent read needs no confirmation, and may see uncommitted updates.
         if self.config.reads == Reads::Eventual {
             out.note(ChainEvent::AnsweredAnyhow { epoch: self.epoch() });
-            return self.reply_to_read(from, || self.newest(command), out);
+            return self.reply_to_read(from, self.newest(command).state_machine(), command, out);
         }
         if !self.answers_reads() {
             return out.redirect(from, self.configuration.serving_tail());
@@ -117,7 +117,11 @@ impl<S: StateMachine> Chain<S> {
         if self.reads.waits(from) {
             return;
         }
-        if self.reads.all().count() >= out.threshold("waiting_reads", MAX_WAITING) {
+        let waiting = self.reads.all().count();
+        let weights = self.reads.all().map(|(_, read)| weight(read));
+        if waiting >= out.threshold("waiting_reads", MAX_WAITING)
+            || !Limits::of(out).admits(weight(command), waiting, weights)
+        {
             return out.redirect(from, None);
         }
 
@@ -188,7 +192,7 @@ impl<S: StateMachine> Chain<S> {
         out.note(ChainEvent::AnsweredReads { epoch: self.epoch(), clean, dirty });
         self.reads.answered.extend(reads.iter().map(|(caller, _)| (caller.client, caller.number)));
         for (caller, command) in &reads {
-            self.reply_to_read(*caller, || self.state_machine().query(command), out);
+            self.reply_to_read(*caller, self.state_machine(), command, out);
         }
     }
 
@@ -253,16 +257,16 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// Evaluates a read on this server's newest version, including updates that may never commit.
-    fn newest(&self, command: &S::Command) -> S::Output {
+    /// Returns this server's newest version for a read, including updates that may never commit.
+    fn newest(&self, command: &S::Command) -> Cow<'_, Replicated<S>> {
         if !self.sent().any(|entry| S::interferes(&entry.command, command)) {
-            return self.state_machine().query(command);
+            return Cow::Borrowed(self.replicated());
         }
         // The state holds only committed updates, so the uncommitted ones are applied to a copy.
         let mut dirty = self.replicated().clone();
         for entry in self.sent() {
             dirty.apply(entry.caller.client, entry.caller.number, &entry.command);
         }
-        dirty.state_machine().query(command)
+        Cow::Owned(dirty)
     }
 }

@@ -27,13 +27,14 @@
 //! clients write and however slow n3 is.
 //!
 //! Sections refer to van Renesse & Schneider (2004).
-use alloc::{collections::VecDeque, sync::Arc};
+use alloc::sync::Arc;
 use core::cmp::Ordering;
 
-use synod_protocol::{Effects, Image, NodeId, StateMachine, Time, weight};
+use synod_protocol::{Effects, Image, NodeId, StateMachine, Time, flow::Limits, weight};
 
 use crate::{
-    Chain, Configuration, Entry, Index, event::ChainEvent, message::Body, record::Record, update::Link,
+    Chain, Configuration, Entry, Index, backlog::Backlog, event::ChainEvent, message::Body, record::Record,
+    update::Link,
 };
 
 /// The round in which a joining server catches up.
@@ -63,7 +64,7 @@ impl<S: StateMachine> Chain<S> {
 
         // The successor's progress and the transfers of the previous epoch no longer count.
         self.link = Link { sent: self.acked(), ..Link::default() };
-        self.kept = VecDeque::new();
+        self.kept = Backlog::default();
         self.reception = None;
         self.end_transfer(out);
         self.early.clear();
@@ -130,7 +131,7 @@ impl<S: StateMachine> Chain<S> {
 
     /// Returns whether the tail still has all updates after `has` as entries that it can resend.
     fn keeps(&self, has: Index) -> bool {
-        self.acked().since(has) <= self.kept.len()
+        self.acked().since(has) <= self.kept.updates().len()
     }
 
     /// Sends the state to the joining server. Retransmissions back off, because the state is large, and a
@@ -155,6 +156,9 @@ impl<S: StateMachine> Chain<S> {
         let image = Arc::new(self.replicated().image());
         let entries = self.persistent.sent.iter().cloned().collect();
         let bytes = weight(&image) + self.sent().map(Entry::weight).sum::<usize>();
+        if bytes > Limits::of(out).message {
+            self.kept.earn_in_advance(bytes);
+        }
         self.send_data(joining, Body::State { index, image, entries }, bytes, out);
     }
 

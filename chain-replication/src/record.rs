@@ -2,10 +2,11 @@
 use alloc::{
     collections::{BTreeMap, VecDeque},
     sync::Arc,
+    vec::Vec,
 };
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{ClientId, Durable, Garbage, Image, Replicated, StateMachine, Time};
+use synod_protocol::{ClientId, Durable, Garbage, Image, Replicated, StateMachine, StatePart, Time};
 
 use crate::{Configuration, Configurations, Entry, Epoch, Index, StatePiece, master::Change};
 
@@ -142,6 +143,17 @@ impl<S: StateMachine> Durable for Persistent<S> {
 
         self.apply(record);
         replaced
+    }
+
+    /// A checkpoint writes a large state in pieces. None is a first or a last one, so they only add to the
+    /// state, and leave the history alone.
+    fn split(&self) -> Option<(Self, Vec<Record<S>>)> {
+        let mut records = Vec::new();
+        for (StatePart { commands, sessions }, number) in self.replicated.parts()?.into_iter().zip(1..) {
+            let piece = StatePiece { index: self.acked, number, commands, sessions, entries: None };
+            records.push(Record::Piece(Arc::new(piece)));
+        }
+        Some((Persistent { replicated: Replicated::default(), ..self.clone() }, records))
     }
 }
 

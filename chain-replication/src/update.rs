@@ -44,9 +44,10 @@ pub(crate) struct Link {
     /// How often sending the state to the joining successor was due. The backoff in `send_state` skips most
     /// of these attempts.
     pub(crate) lacked_state: u32,
-    /// How often the successor, which is joining, has needed a large state again. Twice as many updates are
-    /// kept for it each time.
-    pub(crate) fell_behind: u32,
+    /// Whether the joining successor has answered since the tail last gave a transfer up.
+    pub(crate) has_answered: bool,
+    /// How often the tail has given a transfer up after it had waited for progress.
+    pub(crate) given_up: u32,
     /// Whether the joining successor has caught up after the handover. `Joined` is then resent until the
     /// master changes the configuration.
     pub(crate) has_joined: bool,
@@ -55,10 +56,6 @@ pub(crate) struct Link {
 /// The maximum number of updates that are kept while one before them is missing. Updates further ahead are
 /// dropped, and sent again later.
 const MAX_EARLY: usize = 1024;
-
-/// The maximum number of updates that are kept for a joining server, counted in full messages. A server that
-/// lacks more is given the state again.
-const MAX_KEPT: usize = 1024;
 
 impl<S: StateMachine> Chain<S> {
     /// Spec: ChainReplication!HandleUpdate · §2, §3.1
@@ -76,6 +73,10 @@ impl<S: StateMachine> Chain<S> {
         }
         // Updates are of no use before the state is there.
         if is_joining && !self.has_copy() {
+            return;
+        }
+        // The predecessor gets no answer, so it sends no further long update until this tail has room.
+        if self.holds_updates_back(out) {
             return;
         }
 
@@ -143,11 +144,11 @@ impl<S: StateMachine> Chain<S> {
     /// survive only as part of the state.
     fn entries_after(&self, index: Index) -> Option<impl Iterator<Item = &Entry<S::Command>> + Clone> {
         // `kept` holds the updates that end at `acked`, and `sent` holds those after it.
-        let begin = Index(self.acked().0.checked_sub(self.kept.len() as u64)?);
+        let begin = Index(self.acked().0.checked_sub(self.kept.updates().len() as u64)?);
         if index < begin {
             return None;
         }
-        let all = self.kept.iter().chain(&self.persistent.sent);
+        let all = self.kept.updates().iter().chain(&self.persistent.sent);
         Some(all.skip(index.since(begin)).take(self.config.max_entries_per_update))
     }
 
@@ -184,6 +185,7 @@ impl<S: StateMachine> Chain<S> {
         }
 
         out.note(ChainEvent::Committed { epoch: self.epoch(), index });
+        self.keep_for_joining(index, out);
         let answered = self.commit(index, out);
         // Each call number gets one answer. A client that was told the result of a read under this number is
         // told nothing else.
@@ -191,13 +193,6 @@ impl<S: StateMachine> Chain<S> {
             if let Seen::Latest(output) = self.replicated().seen(caller.client, caller.number) {
                 out.reply(*caller, output.clone());
             }
-        }
-        if self.link.catch_up.is_some() {
-            self.kept.extend(answered);
-            let max_kept =
-                self.config.max_entries_per_update.saturating_mul(out.threshold("kept_messages", MAX_KEPT));
-            let max_kept = max_kept.saturating_mul(2_usize.saturating_pow(self.link.fell_behind));
-            self.kept.drain(..self.kept.len().saturating_sub(max_kept));
         }
         self.acknowledge(out);
     }
@@ -246,7 +241,8 @@ impl<S: StateMachine> Chain<S> {
             self.learn_acked(acked, out);
         } else {
             // The successor is joining. The tail keeps only the committed updates that it still lacks.
-            self.kept.drain(..self.kept.len().saturating_sub(self.acked().since(has)));
+            self.link.has_answered = true;
+            self.kept.keep_latest(self.acked().since(has));
             self.hand_over(out);
         }
         self.send_on(out);
@@ -271,6 +267,9 @@ impl<S: StateMachine> Chain<S> {
         let moved = core::mem::take(&mut self.link.moved);
         let Some(to) = self.successor() else { return };
         let joins = self.configuration.joining == Some(to);
+        if joins {
+            self.watch_join(moved, out);
+        }
         if joins && self.link.has_joined {
             // The master would have begun a later epoch if `Joined` had arrived, so the message is repeated,
             // whether or not the joining server has made progress.

@@ -262,6 +262,11 @@ impl StateMachine for Store {
         Output::Value(entry.map(|entry| entry.value.get().clone()))
     }
 
+    fn query_size(&self, command: &Command) -> Option<usize> {
+        let is_listing = matches!(command, Command::List { .. });
+        (!is_listing).then(|| self.get(command.key()).map_or(0, length))
+    }
+
     fn snapshot(&self) -> Snapshot {
         self.pairs()
     }

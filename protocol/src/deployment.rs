@@ -39,6 +39,9 @@ pub struct Deployment<N: Node> {
     /// Checks that the log can carry a request. Without this, the whole request must survive JSON.
     #[doc(hidden)]
     pub check_request: Option<Check<N::Request>>,
+    /// Says whether a request changes the cluster itself, and so needs an operator's certificate.
+    #[doc(hidden)]
+    pub is_for_operators: fn(&N::Request) -> bool,
     /// Whether a replaced disk may boot again.
     #[doc(hidden)]
     pub old_disks_return: bool,
@@ -61,6 +64,7 @@ impl<N: Node> Default for Deployment<N> {
             request_compaction: None,
             check_durable: None,
             check_request: None,
+            is_for_operators: |_| false,
             old_disks_return: true,
             alternatives: |_| Vec::new(),
             replica: None,
@@ -131,6 +135,13 @@ impl<N: Node> Deployment<N> {
     #[doc(hidden)]
     pub fn leads(mut self, leads: fn(&N) -> bool) -> Self {
         self.leads = Some(leads);
+        self
+    }
+
+    /// Says which requests change the cluster itself.
+    #[doc(hidden)]
+    pub fn for_operators(mut self, is_for_operators: fn(&N::Request) -> bool) -> Self {
+        self.is_for_operators = is_for_operators;
         self
     }
 
@@ -224,6 +235,12 @@ pub struct Report {
     pub learners: Vec<NodeId>,
     /// The size of the node's store, which `store_limit` in `cluster.toml` bounds.
     pub store_bytes: Option<u64>,
+    /// The most that the store grows by when the writes are applied that the node has taken.
+    #[doc(hidden)]
+    pub unapplied_bytes: u64,
+    /// The head of a chain. It orders the writes, as a leader does, but answers no reads.
+    #[doc(hidden)]
+    pub head: Option<NodeId>,
     /// The node is ready when all of these are met.
     pub needs: Vec<Need>,
     /// Further names and values for the status.
@@ -309,6 +326,17 @@ impl Report {
     /// Sets the size of the node's store.
     pub fn store_bytes(self, bytes: u64) -> Report {
         Report { store_bytes: Some(bytes), ..self }
+    }
+
+    /// A write grows the store by at most its own bytes and this overhead of a key.
+    #[doc(hidden)]
+    pub const BYTES_PER_WRITE: u64 = 160;
+
+    /// Counts the writes that are not applied yet, given their weights.
+    #[doc(hidden)]
+    pub fn unapplied(self, weights: impl Iterator<Item = usize>) -> Report {
+        let unapplied_bytes = weights.map(|bytes| bytes as u64 + Report::BYTES_PER_WRITE).sum();
+        Report { unapplied_bytes, ..self }
     }
 
     /// Describes a replica of a log, which is ready when it has caught up with a leader.

@@ -124,6 +124,8 @@ pub struct Effects<N: Node> {
     host: Option<Arc<dyn Host>>,
     /// The host's log takes this in place of the step's only record.
     stand_in: Option<Box<N::Record>>,
+    /// The bytes of long answers to reads that the node may still build. `None` is no limit.
+    answer_room: Option<usize>,
     disk: DiskId,
     now: Time,
     clock_was_read: bool,
@@ -149,6 +151,7 @@ impl<N: Node> Default for Effects<N> {
             thresholds: None,
             host: None,
             stand_in: None,
+            answer_room: None,
             disk: DiskId::new(0),
             now: Time::ZERO,
             clock_was_read: false,
@@ -301,11 +304,13 @@ impl<N: Node> Effects<N> {
         inner.place = self.identity(self.place);
         inner.keys = self.keys.clone();
         inner.thresholds.clone_from(&self.thresholds);
+        inner.answer_room = self.answer_room;
 
         let result = run(&mut inner);
 
         core::mem::swap(&mut self.chooser, &mut inner.chooser);
         self.clock_was_read |= inner.clock_was_read;
+        self.answer_room = inner.answer_room;
         self.garbage.0.append(&mut inner.garbage.0);
         for effect in inner.list {
             translate(effect, self);

@@ -4,7 +4,7 @@
 //! then needs longer for the message than any timeout allows, and a retransmission makes that worse.
 use crate::{Effects, Node};
 
-/// The limits on what a node sends to one peer. Bytes are those of [`weight`](crate::weight).
+/// The limits on what a node queues, and sends to one peer. Bytes are those of [`weight`](crate::weight).
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// A message carries at most this many bytes of entries. A larger entry travels alone.
@@ -15,6 +15,8 @@ pub struct Limits {
     pub piece: usize,
     /// Up to this many bytes are sent again after a timeout, because asking first would save little.
     pub small: usize,
+    /// A queue of clients' calls [is full](Limits::admits) at this many bytes.
+    pub queued: usize,
 }
 
 impl Limits {
@@ -25,10 +27,28 @@ impl Limits {
     /// within the shortest default election timeout.
     pub const PIECE_BYTES: usize = 64 << 10;
 
+    /// A node builds a longer answer to a read only while it [has room](Effects::set_answer_room).
+    pub const SHORT_ANSWER_BYTES: usize = 16 << 10;
+
     pub fn of<N: Node>(out: &Effects<N>) -> Limits {
         let (name, _) = Limits::THRESHOLD;
         let message = out.threshold(name, 16 * Limits::PIECE_BYTES);
-        Limits { message, in_flight: message.saturating_mul(4), piece: message / 16, small: message / 256 }
+        Limits {
+            message,
+            in_flight: message.saturating_mul(4),
+            piece: message / 16,
+            small: message / 256,
+            queued: message.saturating_mul(16),
+        }
+    }
+
+    /// Returns whether a queue of `count` calls with these weights takes one more of `bytes`.
+    ///
+    /// Small calls are only counted, which spares them the sum. So many of them have `queued` bytes at most,
+    /// and the whole queue has twice that, plus one call.
+    pub fn admits(&self, bytes: usize, count: usize, weights: impl Iterator<Item = usize>) -> bool {
+        const MAX_CALLS: usize = 4_096;
+        count < MAX_CALLS && (bytes <= self.small || weights.sum::<usize>() < self.queued)
     }
 }
 

@@ -124,7 +124,7 @@ pub mod distribution;
 mod state_machine;
 pub use state_machine::StateMachine;
 mod replicated;
-pub use replicated::{Image, Replicated, Seen};
+pub use replicated::{Image, Replicated, Seen, StatePart};
 pub mod replica;
 #[doc(hidden)]
 pub mod host;

@@ -2,12 +2,15 @@
 //!
 //! This module depends only on the state machine, so all algorithms that replicate one share it. Each
 //! algorithm decides when a call may be applied, and which node answers it.
-use alloc::collections::{BTreeMap, btree_map::Entry};
+use alloc::{
+    collections::{BTreeMap, btree_map::Entry},
+    vec::Vec,
+};
 use core::{cmp::Ordering, ops::Bound};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ClientId, StateMachine};
+use crate::{ClientId, StateMachine, fill_piece};
 
 mod frozen;
 use frozen::Frozen;
@@ -37,6 +40,27 @@ type Sessions<O> = BTreeMap<ClientId, Session<O>>;
 pub struct Image<S: StateMachine> {
     state_machine: Frozen<S>,
     sessions: Sessions<S::Output>,
+}
+
+/// Some of the commands and sessions that rebuild a large state.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound = "")]
+pub struct StatePart<S: StateMachine> {
+    pub commands: Vec<S::Command>,
+    /// Each session is a client, with the number and the result of its latest call.
+    pub sessions: Vec<(ClientId, u64, S::Output)>,
+}
+
+impl<S: StateMachine> Image<S> {
+    /// Takes the next of the [parts](Replicated::parts) of a state.
+    #[doc(hidden)]
+    pub fn rebuild(&mut self, part: &StatePart<S>) {
+        self.state_machine.rebuild(&part.commands);
+        for (client, number, output) in &part.sessions {
+            self.sessions.insert(*client, Session { number: *number, output: Some(output.clone()) });
+        }
+    }
 }
 
 /// Not derived: that would ask for `S::Output: Default`.
@@ -157,6 +181,29 @@ impl<S: StateMachine> Replicated<S> {
     ) -> impl Iterator<Item = (ClientId, u64, &S::Output)> {
         let later = self.sessions.range((client.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
         later.filter_map(|(client, session)| Some((*client, session.number, session.output.as_ref()?)))
+    }
+
+    /// Cuts a large state into parts of about a megabyte, so that a checkpoint never encodes all of it at
+    /// once. Returns `None` for a small state, or one that cannot be copied in pieces.
+    #[doc(hidden)]
+    pub fn parts(&self) -> Option<Vec<StatePart<S>>> {
+        const PART_BYTES: usize = 1 << 20;
+        if self.size_in_pieces()? <= PART_BYTES {
+            return None;
+        }
+
+        let mut commands = self.state_machine.commands_after(None).fuse();
+        let mut sessions =
+            self.sessions_after(None).map(|(client, number, output)| (client, number, output.clone()));
+        let mut parts = Vec::new();
+        loop {
+            let (commands, _) = fill_piece(&mut commands, PART_BYTES);
+            let (sessions, _) = fill_piece(&mut sessions, PART_BYTES);
+            if commands.is_empty() && sessions.is_empty() {
+                return Some(parts);
+            }
+            parts.push(StatePart { commands, sessions });
+        }
     }
 
     /// Takes a session of [`sessions_after`](Replicated::sessions_after), for a copy that is made in pieces.

@@ -31,6 +31,12 @@ pub trait StateMachine: Data + Default {
     /// Returns the result that `apply` would give for a read-only command.
     fn query(&self, command: &Self::Command) -> Self::Output;
 
+    /// Returns the approximate bytes of the result of `query`, if that is known without building it. During a
+    /// burst of large reads, a real node still answers those that it knows to be short.
+    fn query_size(&self, _command: &Self::Command) -> Option<usize> {
+        None
+    }
+
     /// Captures the whole state, so that a log can be compacted or a replica can catch up.
     fn snapshot(&self) -> Self::Snapshot;
     /// Rebuilds the state from a snapshot, so that `restore(&s.snapshot()) == s`.

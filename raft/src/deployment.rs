@@ -76,6 +76,7 @@ pub(crate) fn deployment<S: StateMachine>() -> Deployment<Server<S>> {
     deployment.report = Some(|server: &Server<S>, _| server.status_report());
     deployment.leads = Some(Server::is_leader);
     deployment.check_durable = Some(check_snapshots::<S>);
+    deployment.is_for_operators = |request| Server::<S>::command_in(request).is_none();
 
     // The log holds the command without its request, whose JSON is ambiguous for some commands.
     deployment.check_request =
@@ -114,6 +115,8 @@ impl<S: StateMachine> Server<S> {
     pub fn status_report(&self) -> Report {
         let mut report = self.log_report().voters(self.members().voters());
         report.learners = self.members().learners().into();
+        let unapplied = self.log().slice(self.last_applied, self.log().last_index());
+        report = report.unapplied(unapplied.iter().map(crate::Entry::weight));
 
         let pending = self.pending_members();
         report.pending = pending.map(|members| (members.voters().into(), members.learners().into()));

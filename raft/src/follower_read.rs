@@ -5,7 +5,7 @@
 //!
 //! The request and its reply both carry the call. So a reply is never mistaken for that of a later read, even
 //! after a restart, and a follower keeps no state for a lost request: the client retries.
-use synod_protocol::{Caller, Effects, NodeId, Shared, StateMachine};
+use synod_protocol::{Caller, Effects, NodeId, Shared, StateMachine, flow::Limits, weight};
 
 use crate::{Body, Index, LastLog, RaftEvent, Response, Server, Term};
 
@@ -57,9 +57,7 @@ impl<S: StateMachine> Server<S> {
             let committed = self.log().up_to(self.commit_index);
             self.send_as_leader(caller.via, Body::ReadIndexReply { caller, command, committed }, out);
         } else {
-            out.reply_to_read(caller, self.last_applied.0, || {
-                Response::Output(self.state_machine().query(command))
-            });
+            out.reply_to_read(caller, self.last_applied.0, self.state_machine(), command, Response::Output);
         }
     }
 
@@ -84,6 +82,10 @@ impl<S: StateMachine> Server<S> {
         // A client has only one open call, so its earlier reads need no response.
         self.follower_reads
             .retain(|read| read.caller.client != caller.client || read.caller.number > caller.number);
+        let waiting = self.follower_reads.iter().map(|read| weight(&*read.command));
+        if !Limits::of(out).admits(weight(&**command), waiting.len(), waiting) {
+            return out.redirect(caller, Some(from));
+        }
         self.follower_reads.push(FollowerRead {
             caller,
             command: command.clone(),
@@ -101,7 +103,7 @@ impl<S: StateMachine> Server<S> {
             let Caller { client, number, .. } = read.caller;
             out.note(RaftEvent::AnsweredFollowerRead { index: read.index, client, number });
             let machine = self.replicated.state_machine();
-            out.reply_to_read(read.caller, read.index.0, || Response::Output(machine.query(&read.command)));
+            out.reply_to_read(read.caller, read.index.0, machine, &read.command, Response::Output);
         }
     }
 

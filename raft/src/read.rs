@@ -14,8 +14,9 @@
 //! The dissertation's readIndex needs no variable: a leader answers only when it has applied all that is
 //! committed, which is no less than was committed when the read came.
 use alloc::vec::Vec;
+use core::hash::Hash;
 
-use synod_protocol::{Caller, Effects, NodeId, StateMachine};
+use synod_protocol::{Caller, Effects, NodeId, StateMachine, flow::Limits, weight};
 
 use crate::{Outcome, Server, event::RaftEvent, leadership::Leadership, node::Role};
 
@@ -46,6 +47,14 @@ impl<C> Reads<C> {
     pub(crate) fn waiting(&self, caller: Caller) -> Option<&C> {
         let mut reads = self.confirming.iter().chain(&self.asked);
         reads.find(|(waiting, _)| *waiting == caller).map(|(_, read)| read)
+    }
+
+    fn admits(&self, command: &C, limits: Limits) -> bool
+    where
+        C: Hash,
+    {
+        let waiting = self.confirming.iter().chain(&self.asked).map(|(_, read)| weight(read));
+        limits.admits(weight(command), self.confirming.len() + self.asked.len(), waiting)
     }
 
     /// Redirects all waiting reads. None was executed, so another server may answer them.
@@ -94,6 +103,9 @@ impl<S: StateMachine> Server<S> {
 
         let Role::Leader(leadership) = &mut self.role else { return self.forward_read(from, command, out) };
         if leadership.reads.waiting(from).is_none() {
+            if !leadership.reads.admits(command, Limits::of(out)) {
+                return out.redirect(from, None);
+            }
             leadership.reads.asked.push((from, command.clone()));
         }
         self.answer_reads(out);

@@ -368,11 +368,11 @@ SendInstall(s) ==
     /\ Send({[type |-> "Install", ballot |-> promised[s], from |-> s, snapshot |-> snapshot[s]]})
     /\ UNCHANGED <<durable, volatile, ghosts>>
 
-\* Takes over a snapshot: of the leader, or of one who promised.
+\* Takes over a snapshot: of a leader, or of one who promised. It holds only chosen slots, so its ballot does not matter to a follower.
 InstallSnapshot(s, m) ==
     /\ m.snapshot > chosen[s]
     /\ IF role[s] = "candidate" THEN m \in answers[s]
-       ELSE role[s] = "follower" /\ m.type = "Install" /\ m.from # s /\ m.ballot >= promised[s]
+       ELSE role[s] = "follower" /\ m.from # s
     /\ snapshot' = [snapshot EXCEPT ![s] = m.snapshot]
     /\ cut' = [cut EXCEPT ![s] = m.snapshot]
     /\ votes' = [votes EXCEPT ![s] = Keep(s, m.snapshot)]

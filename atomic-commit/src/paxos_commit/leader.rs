@@ -24,7 +24,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Leading {
     participants: Arc<[NodeId]>,
-    /// The transaction that the client asked for; `None` if it asked another node.
+    /// The transaction that the client asked for; `None` if it asked another node, or has its answer.
     transaction: Option<Transaction>,
     /// The client that waits.
     caller: Option<Caller>,
@@ -108,6 +108,14 @@ impl PaxosCommit {
         // different operations.
         if !self.participants_with_accepted_votes(txn).all(|voter| participants.contains(&voter)) {
             return out.note(CommitEvent::SawCallAgain { txn });
+        }
+
+        let undecided = self.leading.values().filter(|leading| !leading.is_decided());
+        let transactions = undecided.clone().filter_map(|leading| leading.transaction.as_ref());
+        if !transaction.fits_beside(undecided.count(), transactions, out)
+            || self.held_back.is_full(&participants)
+        {
+            return out.redirect(from, None);
         }
 
         let participants: Arc<[NodeId]> = participants.into();
@@ -195,7 +203,10 @@ impl PaxosCommit {
     fn answer(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let Some(leading) = self.leading.get_mut(&txn) else { return };
         let Phase::Decided { votes, .. } = &leading.phase else { return };
-        let (Some(caller), Some(transaction)) = (leading.caller.take(), &leading.transaction) else { return };
+        // The decision may wait long for a participant that is down, and a retry brings the operations again.
+        let (Some(caller), Some(transaction)) = (leading.caller.take(), &leading.transaction.take()) else {
+            return;
+        };
 
         let reads = |participant: NodeId| match votes.get(&participant)? {
             Vote::Prepared { reads } => Some(reads.as_slice()),

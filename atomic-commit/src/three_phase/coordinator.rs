@@ -79,6 +79,12 @@ impl ThreePhase {
             return out.reply(from, Response::Committed { reads: Vec::new() });
         }
 
+        let undecided = self.leading.values().map(|leading| &leading.transaction);
+        if !transaction.fits_beside(undecided.len(), undecided, out) || self.held_back.is_full(&participants)
+        {
+            return out.redirect(from, None);
+        }
+
         let participants: Arc<[NodeId]> = participants.into();
         out.note(CommitEvent::Began { txn, participants: participants.len() as u32 });
         self.persistent.write(Record::Began { txn, participants: Arc::clone(&participants) }, out);

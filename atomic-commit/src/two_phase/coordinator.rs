@@ -69,6 +69,11 @@ impl TwoPhase {
             return out.reply(from, Response::Committed { reads: Vec::new() });
         }
 
+        let undecided = self.voting.values().map(|voting| &voting.transaction);
+        if !transaction.fits_beside(undecided.len(), undecided, out) {
+            return out.redirect(from, None);
+        }
+
         let participants: Arc<[NodeId]> = participants.into();
         out.note(CommitEvent::Began { txn, participants: participants.len() as u32 });
         for &participant in participants.iter() {

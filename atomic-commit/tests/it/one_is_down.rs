@@ -81,3 +81,21 @@ fn one_that_is_back_takes_part_at_once() {
     takes_part_as_soon_as_it_is_back::<ThreePhase>();
     takes_part_as_soon_as_it_is_back::<PaxosCommit>();
 }
+
+fn refuses_long_transactions_beyond_its_limit<P: Protocol>() {
+    let mut cluster = Cluster::<P>::new(3);
+    let ops = vec![append(2, 1); 100_000];
+    // All these clients have n1 as their coordinator, and nothing is delivered.
+    for client in 1..=10 {
+        cluster.call(1, 3 * client, 1, &ops);
+    }
+    let begun = cluster.events().into_iter().filter(|(_, event)| matches!(event, CommitEvent::Began { .. }));
+    assert_eq!(begun.count(), 7, "each has 2.4 MB");
+}
+
+#[test]
+fn a_coordinator_holds_sixteen_mebibytes_of_undecided_transactions() {
+    refuses_long_transactions_beyond_its_limit::<TwoPhase>();
+    refuses_long_transactions_beyond_its_limit::<ThreePhase>();
+    refuses_long_transactions_beyond_its_limit::<PaxosCommit>();
+}

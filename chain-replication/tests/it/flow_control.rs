@@ -5,7 +5,7 @@ use synod_protocol::Answer;
 
 use crate::cluster::{Cluster, config, done, get, n};
 
-fn put_megabyte(key: u64) -> Command {
+pub(crate) fn put_megabyte(key: u64) -> Command {
     Command::Put { key, value: Value::Text("x".repeat(1_000_000)) }
 }
 
@@ -79,4 +79,12 @@ fn a_master_that_is_a_server_hears_a_heartbeat_before_each_long_update() {
         cluster.call(1, client, 1, Command::Put { key: 1, value: Value::Text("x".repeat(60_000)) });
     }
     assert_eq!(cluster.kinds_on_the_way(), [(1, 2, "Heartbeat"), (1, 2, "Update")].repeat(2));
+}
+
+#[test]
+fn a_stalled_head_holds_sixteen_mebibytes_of_updates() {
+    let mut cluster = Cluster::new(2);
+    let callers = Vec::from_iter((1..=20).map(|client| cluster.call(1, client, 1, put_megabyte(1))));
+    assert_eq!(cluster.node(1).sent().len(), 17);
+    assert_eq!(cluster.responses_to(callers[17]), [Answer::Elsewhere(None)]);
 }

@@ -1,6 +1,8 @@
 //! A new tail joins although clients never pause (§3.5): the tests count the round trips and the resend
 //! intervals that this takes.
-use synod_chain_replication::{Config, Timer};
+use synod_chain_replication::{Answer, Timer};
+use synod_kv::{Command, Output, Value};
+use synod_protocol::weight;
 
 use crate::cluster::{Cluster, Envelope, config, is, put};
 
@@ -101,20 +103,21 @@ fn a_lost_update_is_sent_again_while_writes_go_on() {
 /// state.
 #[test]
 fn a_silent_joining_server_costs_the_tail_little() {
-    let mut cluster = Cluster::admitting(Config { max_entries_per_update: 1, ..config(2) });
+    let mut cluster = Cluster::admitting(config(2));
     cluster.deliver_kind(3, 1, "Configured");
 
     let mut states = 0;
-    let mut sizes = Vec::new();
-    for number in 1..=4000 {
-        cluster.call(1, 1, number, put(7, 1));
-        if number % 10 == 0 {
-            cluster.fire(1, Timer::Resend);
-        }
-        if number % 2000 == 0 {
-            // The length of the `Debug` output stands in for the node's memory use.
-            sizes.push(format!("{:?}", cluster.node(1)).len());
-        }
+    let mut sizes = [0, 0];
+    for number in 1..=400 {
+        // The value is not set, so the state stays small.
+        let to = Value::Text("x".repeat(400_000));
+        let caller = cluster.call(1, 1, number, Command::Cas { key: 7, from: Value::Number(1), to });
+        assert_eq!(cluster.responses_to(caller), [Answer::Done(Output::Set(false))]);
+        cluster.fire(1, Timer::Resend);
+
+        // The weight counts each kept update, though not its shared command.
+        let size = &mut sizes[usize::from(number > 200)];
+        *size = weight(cluster.node(1)).max(*size);
         states += cluster.network.iter().filter(|envelope| is(envelope, 1, 2, "State")).count();
         cluster.drop_if(|_| true);
     }

@@ -1,7 +1,7 @@
 //! A large state reaches a joining server in pieces, despite lost messages and restarts.
 //!
 //! The whole state of these tests takes eight pieces.
-use synod_chain_replication::{Body, Config, Epoch, Index, Record, Timer};
+use synod_chain_replication::{Body, Config, Durable, Epoch, Index, Record, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::{Durable, weight};
 
@@ -217,4 +217,15 @@ fn the_watch_accepts_pieces_behind_an_unsynced_commit() {
     cluster.reconfigure(&[1]);
     assert_eq!(pieces(&cluster), 8 + 1);
     cluster.sync(2);
+}
+
+#[test]
+fn a_checkpoint_has_a_large_state_in_pieces() {
+    let cluster = filled(2, 1);
+    let (mut rebuilt, records) = cluster.disk(1).split().expect("it is large");
+    assert!(rebuilt.replicated.state_machine().is_empty() && records.len() > 1);
+    for record in &records {
+        rebuilt.apply(record);
+    }
+    assert!(rebuilt == *cluster.disk(1));
 }

@@ -2,6 +2,7 @@
 mod cluster;
 mod cut_off;
 mod laws;
+mod backlog;
 mod bad_input;
 mod dialogues;
 mod joins_under_load;

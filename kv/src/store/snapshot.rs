@@ -17,16 +17,47 @@ use serde::{
 use super::{Entry, Store, StoredValue};
 use crate::{Key, Name, Value, name::FIRST_HASH};
 
-/// A copy of the pairs of a store, by key. A key with a name comes twice: first with its name, and then with
-/// its value.
+/// The pairs of a store, by key. A key with a name comes twice: first with its name, and then with its value.
+/// The texts are shared with the store, so that reading a large one does not hold them twice.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Snapshot(pub Arc<[(Key, Value)]>);
+pub struct Snapshot(Arc<[(Key, StoredValue)]>);
+
+impl Snapshot {
+    /// Returns the pairs in their order.
+    pub fn pairs(&self) -> impl Iterator<Item = (Key, &Value)> {
+        self.0.iter().map(|(key, value)| (*key, value.get()))
+    }
+}
+
+impl Hash for StoredValue {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.get().hash(state);
+    }
+}
+
+impl fmt::Debug for StoredValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.get().fmt(f)
+    }
+}
+
+impl Serialize for StoredValue {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.get().serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for StoredValue {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<StoredValue, D::Error> {
+        Value::deserialize(deserializer).map(StoredValue::new)
+    }
+}
 
 impl Store {
     pub(super) fn pairs(&self) -> Snapshot {
         let pairs = self.map.iter().flat_map(|(key, entry)| {
-            let name = entry.name.as_deref().map(|name| Value::Text(name.into()));
-            name.into_iter().chain([entry.value.get().clone()]).map(|value| (*key, value))
+            let name = entry.name.as_deref().map(|name| StoredValue::new(Value::Text(name.into())));
+            name.into_iter().chain([entry.value.clone()]).map(|value| (*key, value))
         });
         Snapshot(pairs.collect())
     }
@@ -46,9 +77,9 @@ impl Store {
         store
     }
 
-    fn load(&mut self, key: Key, value: Value, name: Option<Name>) {
+    fn load(&mut self, key: Key, value: StoredValue, name: Option<Name>) {
         self.delete(key);
-        self.add(key, Entry { value: StoredValue::new(value), name: name.map(|name| name.text) });
+        self.add(key, Entry { value, name: name.map(|name| name.text) });
     }
 }
 
@@ -146,7 +177,7 @@ impl<'de> Deserialize<'de> for Store {
         #[derive(Deserialize)]
         #[serde(rename = "Store")]
         struct Fields {
-            map: BTreeMap<Key, Value>,
+            map: BTreeMap<Key, StoredValue>,
             #[serde(default)]
             names: Vec<Name>,
         }

@@ -163,13 +163,13 @@ fn pages_and_values_are_bounded() {
 #[test]
 fn a_store_without_names_is_written_and_hashed_as_a_plain_map() {
     let map = BTreeMap::from([(1, Value::Number(-5)), (u64::MAX, text("a"))]);
-    let pairs = Snapshot(map.clone().into_iter().collect());
-    let store = Store::restore(&pairs);
+    let pairs = Vec::from_iter(map.clone());
+    let store = Store::restore(&serde_json::from_str::<Snapshot>(&to_string(&pairs).unwrap()).unwrap());
     let frozen = StateMachine::snapshot(&store);
     let hasher = RandomState::new();
     assert_eq!(to_string(&store).unwrap(), r#"{"map":{"1":-5,"18446744073709551615":"a"}}"#);
     assert_eq!(to_string(&frozen).unwrap(), to_string(&pairs).unwrap());
-    assert_eq!(format!("{store:?} {frozen:?}"), format!("Store {{ map: {map:?} }} {pairs:?}"));
+    assert_eq!(format!("{store:?} {frozen:?}"), format!("Store {{ map: {map:?} }} Snapshot({pairs:?})"));
     assert_eq!(hasher.hash_one(&store), hasher.hash_one(&map));
     assert_eq!(hasher.hash_one(&frozen), hasher.hash_one(&pairs));
     assert!(size_of::<Command>() <= 56 && size_of::<Output>() <= 24, "the simulator copies many of these");

@@ -188,8 +188,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.send_accept(to, Some((missing, last)), out);
     }
 
-    /// Installs a leader's snapshot, unless a later ballot is promised. Safety does not need that check: a
-    /// snapshot holds only chosen values, so it is valid whatever its sender and ballot are.
+    /// Installs a leader's snapshot. If a later ballot is promised, the leader is refused only after that.
     pub(crate) fn on_install(
         &mut self,
         from: NodeId,
@@ -199,9 +198,25 @@ impl<S: StateMachine> MultiPaxos<S> {
     ) {
         self.highest = self.highest.max(ballot);
         if ballot < self.promised() {
+            self.install_late(snapshot, out);
             return self.refuse(from, ballot, out);
         }
         self.follow(Some(from), out);
+        self.install(snapshot, out);
+    }
+
+    /// Installs a snapshot of an overruled ballot. It holds only chosen values, so it is valid whatever its
+    /// ballot is. One pause of the link makes this server begin a ballot, and a long transfer would otherwise
+    /// never count.
+    pub(crate) fn install_late(&mut self, snapshot: &Arc<Snapshot<S>>, out: &mut Effects<Self>) {
+        // A leader has open proposals for these slots, and will choose them itself.
+        if snapshot.through <= self.chosen || self.is_leader() {
+            return;
+        }
+        // A candidate has asked for promises from too early a slot, so each would bring the snapshot again.
+        if matches!(self.role, Role::Candidate(_)) {
+            self.follow(None, out);
+        }
         self.install(snapshot, out);
     }
 }

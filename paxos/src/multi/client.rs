@@ -1,5 +1,7 @@
 //! Clients: each call takes effect exactly once, however often it is tried.
-use synod_protocol::{Caller, ClientId, Effects, Replicated, Seen, Shared, StateMachine};
+use synod_protocol::{
+    Caller, ClientId, Effects, Replicated, Seen, Shared, StateMachine, flow::Limits, weight,
+};
 
 use super::{
     MultiPaxos, MultiPaxosEvent, Refusal, Request, Response, Schedule, Value,
@@ -39,6 +41,10 @@ impl<S: StateMachine> MultiPaxos<S> {
         if let Request::Command(command) = request
             && S::is_read_only(command)
         {
+            let waiting = leadership.reads.commands().map(weight);
+            if !Limits::of(out).admits(weight(command), waiting.len(), waiting) {
+                return out.redirect(from, None);
+            }
             leadership.reads.ask(from, command.clone(), leadership.round);
             return self.answer_reads(out);
         }
@@ -46,6 +52,15 @@ impl<S: StateMachine> MultiPaxos<S> {
         // This call is already queued or proposed in this ballot, or a later call of its client is.
         if self.waiting.get(&client).is_some_and(|waiting| *waiting >= (number, ballot)) {
             return;
+        }
+
+        // A leader whose followers are slow must not fill its memory.
+        if !Limits::of(out).admits(
+            weight(request),
+            leadership.queued_weights().len(),
+            leadership.queued_weights(),
+        ) {
+            return out.redirect(from, None);
         }
 
         // A reconfiguration may name only servers of the address book, and those that are new to the log are

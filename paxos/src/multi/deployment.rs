@@ -81,6 +81,7 @@ pub(super) fn deployment<S: StateMachine>() -> Deployment<MultiPaxos<S>> {
         .reconfigures();
     deployment.report = Some(|server: &MultiPaxos<S>, _| server.status_report());
     deployment.leads = Some(MultiPaxos::is_leader);
+    deployment.is_for_operators = |request| matches!(request, Request::Reconfigure(_));
     deployment.request_compaction = Some(MultiPaxos::request_snapshot);
     deployment
 }
@@ -101,6 +102,12 @@ impl<S: StateMachine> MultiPaxos<S> {
         let voters = latest.members();
         let mut report = Report::new().term(view.promised.round).voters(voters);
         report.snapshot_index = Some(view.snapshot.0);
+
+        let voted = self.persistent.votes.range(self.executed.next()..).map(|(_, vote)| vote.value.weight());
+        report = match &self.role {
+            Role::Leader(leadership) => report.unapplied(voted.chain(leadership.queued_weights())),
+            _ => report.unapplied(voted),
+        };
 
         let slot_of_change = latest.from.minus(self.config.window);
         report.committed_voters = Some((slot_of_change.0..=self.executed.0, voters.into()));

@@ -123,6 +123,9 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Spec: MultiPaxos!HandlePromise
     pub(crate) fn on_promise(&mut self, from: NodeId, promise: &Promise<S>, out: &mut Effects<Self>) {
         if promise.ballot != self.promised() || !matches!(self.role, Role::Candidate(_)) {
+            if let Some(snapshot) = &promise.snapshot {
+                self.install_late(snapshot, out);
+            }
             return;
         }
 

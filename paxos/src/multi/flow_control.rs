@@ -13,6 +13,7 @@
 //!    describes one state of its acceptor.
 //! 5. *A server that lags far behind is not elected first.* The cluster would be unavailable until it has
 //!    caught up, so the others ignore its `Prepare` and campaign themselves.
+//! 6. *A leader's queues are bounded.* While 16 MiB of calls wait, it tells clients to try again.
 //!
 //! None of this decides what is chosen, so the spec knows nothing of it.
 use alloc::collections::VecDeque;

@@ -3,9 +3,9 @@
 //! The image shares its data with the state machine, and the disk need not write it, because it follows from
 //! the previous snapshot and the votes. The disk writes a [`Record::ShortSnapshot`], and executes those votes
 //! again when it reads the record at boot.
-use alloc::sync::Arc;
+use alloc::{sync::Arc, vec::Vec};
 
-use synod_protocol::{Effects, Replicated, StateMachine};
+use synod_protocol::{Effects, Replicated, StateMachine, flow::fitting};
 
 use super::{Acceptor, MultiPaxos, Record, Schedule, Slot, Snapshot, Value, learner::execute_call};
 
@@ -71,4 +71,42 @@ pub(crate) fn expanded<S: StateMachine>(acceptor: &Acceptor<S>, record: &Record<
     let snapshot =
         Snapshot { through: *through, schedule: Schedule::clone(schedule), image: replicated.image() };
     Some(Record::LargeSnapshot { snapshot: Arc::new(snapshot), cut: *cut })
+}
+
+/// Splits the acceptor for a checkpoint: into a base, the parts of a large image, and runs of votes of one
+/// ballot. No record has much more than a megabyte. Returns `None` if the whole acceptor is that small.
+pub(crate) fn split<S: StateMachine>(acceptor: &Acceptor<S>) -> Option<(Acceptor<S>, Vec<Record<S>>)> {
+    const MAX_VOTES: usize = 256;
+    let mut base = acceptor.without_votes();
+    let mut records = Vec::new();
+
+    if let Some(snapshot) = &mut base.snapshot
+        && S::default().size().is_some()
+        && let Some(parts) = Replicated::restore(&snapshot.image).parts()
+    {
+        Arc::make_mut(snapshot).image = Replicated::default().image();
+        records.extend(parts.into_iter().map(|part| Record::ImagePart(Arc::new(part))));
+    }
+
+    let votes: Vec<_> = acceptor.cast_votes().collect();
+    let vote_bytes: usize = votes.iter().map(|(_, vote)| vote.value.weight()).sum();
+    if records.is_empty() && votes.len() <= MAX_VOTES && vote_bytes <= LARGE_BYTES {
+        return None;
+    }
+
+    let runs = votes
+        .chunk_by(|(slot, vote), (next, next_vote)| slot.next() == **next && vote.ballot == next_vote.ballot);
+    for mut run in runs {
+        while let Some(&(&first, first_vote)) = run.first() {
+            let weights = run.iter().take(MAX_VOTES).map(|(_, vote)| vote.value.weight());
+            let (count, _) = fitting(weights, LARGE_BYTES);
+            let values = run[..count].iter().map(|(_, vote)| vote.value.clone()).collect();
+            records.push(Record::Voted { ballot: first_vote.ballot, first, values, chosen: acceptor.chosen });
+            run = &run[count..];
+        }
+    }
+
+    // Replaying a vote sets `promised` to that vote's ballot, so the last record restores the real promise.
+    records.push(Record::Promised(acceptor.promised));
+    Some((base, records))
 }

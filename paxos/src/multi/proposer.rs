@@ -85,6 +85,11 @@ impl<C> Leadership<C> {
 }
 
 impl<C: Hash> Leadership<C> {
+    /// Returns the bytes of each call that waits for a slot.
+    pub(crate) fn queued_weights(&self) -> impl ExactSizeIterator<Item = usize> {
+        self.queue.iter().map(|(_, request)| weight(&**request))
+    }
+
     /// Returns the bytes of the recovered value or the waiting call that this slot would get.
     fn next_weight(&self, slot: Slot) -> usize {
         if slot <= self.recovered {

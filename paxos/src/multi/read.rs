@@ -39,6 +39,10 @@ impl<C> Reads<C> {
         }
     }
 
+    pub(crate) fn commands(&self) -> impl ExactSizeIterator<Item = &C> {
+        self.asked.iter().map(|(_, _, command)| command)
+    }
+
     /// Returns whether a different read is waiting under the call's number.
     pub(crate) fn asks_another(&self, caller: Caller, request: &Request<C>) -> bool
     where
@@ -88,7 +92,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                 out.note(MultiPaxosEvent::AnsweredReads { ballot, reads: ready as u64 });
                 for (_, caller, command) in asked.drain(..ready) {
                     let machine = self.replicated.state_machine();
-                    out.reply_to_read(caller, self.chosen.0, || Response::Output(machine.query(&command)));
+                    out.reply_to_read(caller, self.chosen.0, machine, &command, Response::Output);
                 }
             }
 

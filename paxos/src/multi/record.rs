@@ -2,11 +2,11 @@
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Durable, Garbage, Image, StateMachine};
+use synod_protocol::{Durable, Garbage, Image, StateMachine, StatePart};
 
 use crate::Ballot;
 
-use super::{Schedule, Slot, Value, Vote};
+use super::{Schedule, Slot, Value, Vote, large_state};
 
 /// One promise for all slots, a vote per slot, and a snapshot of the chosen slots.
 ///
@@ -99,6 +99,8 @@ pub enum Record<S: StateMachine> {
         /// The last slot whose vote is dropped from the log.
         cut: Slot,
     },
+    /// Adds to the image of the snapshot. Only a [checkpoint](Durable::split) has this record.
+    ImagePart(Arc<StatePart<S>>),
 }
 
 impl<S: StateMachine> Durable for Acceptor<S> {
@@ -131,34 +133,16 @@ impl<S: StateMachine> Durable for Acceptor<S> {
                 return Some(Arc::new((cut_votes, self.snapshot.replace(snapshot.clone()))));
             }
             Record::ShortSnapshot { .. } => {}
+            Record::ImagePart(part) => {
+                if let Some(snapshot) = &mut self.snapshot {
+                    Arc::make_mut(snapshot).image.rebuild(part);
+                }
+            }
         }
         None
     }
 
-    /// The votes may weigh as much as the snapshot, so a checkpoint writes them apart from it, in runs of one
-    /// ballot.
     fn split(&self) -> Option<(Self, Vec<Record<S>>)> {
-        const RUN: usize = 256;
-        if self.votes.len() <= RUN {
-            return None;
-        }
-
-        let votes: Vec<_> = self.cast_votes().collect();
-        let runs = votes.chunk_by(|(slot, vote), (next, next_vote)| {
-            slot.next() == **next && vote.ballot == next_vote.ballot
-        });
-        let voted = runs.flat_map(|run| run.chunks(RUN)).map(|run| {
-            let (first, first_vote) = run[0];
-            Record::Voted {
-                ballot: first_vote.ballot,
-                first: *first,
-                values: run.iter().map(|(_, vote)| vote.value.clone()).collect(),
-                chosen: self.chosen,
-            }
-        });
-
-        // Replaying a vote sets `promised` to that vote's ballot, so the last record restores the real
-        // promise.
-        Some((self.without_votes(), voted.chain([Record::Promised(self.promised)]).collect()))
+        large_state::split(self)
     }
 }

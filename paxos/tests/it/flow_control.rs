@@ -1,7 +1,7 @@
 //! Large values: bounded messages, a window for each follower, no needless copies, and keep-alives.
 use synod_kv::{Command, Value};
 use synod_paxos::multi::{MultiPaxosMessage, Timer};
-use synod_protocol::{Effect, Message};
+use synod_protocol::{Answer, Caller, ClientId, Durable, Effect, Message, Node, weight};
 
 use crate::servers::{Replicas, b, campaign, elect, executed, n, settle, with_leader};
 
@@ -104,4 +104,53 @@ fn a_candidate_that_lags_far_behind_is_elected_only_as_a_last_resort() {
     elect(&mut replicas, 3);
     elect(&mut replicas, 3);
     assert!(replicas.node(3).is_leader());
+}
+
+#[test]
+fn a_leader_without_answers_queues_sixteen_mebibytes() {
+    let mut replicas = with_leader(3);
+    write_megabytes(&mut replicas, 24);
+    let is_refused = |client| {
+        let caller = Caller { client: ClientId(client), number: 1, via: n(1) };
+        replicas.answers_to(caller) == [&Answer::Elsewhere(None)]
+    };
+    // Four runs of one value are proposed, and do not count.
+    assert_eq!((1..=24).find(|client| is_refused(*client)), Some(22));
+}
+
+/// n3 was down while the others have compacted their logs.
+fn with_snapshot() -> Replicas {
+    let mut replicas = with_leader(3);
+    replicas.isolate(3);
+    for _ in 0..2 {
+        write_megabytes(&mut replicas, 20);
+        settle(&mut replicas, 1);
+    }
+    replicas.heal();
+    replicas
+}
+
+#[test]
+fn a_follower_that_has_begun_a_ballot_meanwhile_installs_the_snapshot() {
+    let mut replicas = with_snapshot();
+    replicas.fire(1, Timer::Heartbeat);
+    replicas.deliver_if(|envelope| envelope.message.kind() != "Install");
+    replicas.fire(3, Timer::LeaderContact);
+    replicas.fire(3, Timer::Election);
+
+    replicas.deliver_link(1, 3);
+    assert!(replicas.kinds_on_the_way().contains(&(3, 1, "Nack")));
+    assert_eq!(executed(&replicas)[2], replicas.node(1).view().snapshot.0);
+}
+
+#[test]
+fn no_record_of_a_checkpoint_has_much_more_than_a_megabyte() {
+    let replicas = with_snapshot();
+    let (mut rebuilt, records) = replicas.disk(1).split().expect("it is large");
+    assert!(weight(&rebuilt) < 10_000);
+    for record in &records {
+        assert!(weight(record) < 2_100_000);
+        rebuilt.apply(record);
+    }
+    assert!(rebuilt == *replicas.disk(1));
 }

@@ -181,7 +181,9 @@ impl Words for ManySlots {
             multi::Record::Snapshot { snapshot, cut } | multi::Record::LargeSnapshot { snapshot, cut } => {
                 format!("snapshot of slots up to {}, votes cut up to {cut}", snapshot.through)
             }
-            multi::Record::ShortSnapshot { .. } => unreachable!("only a disk shortens a record"),
+            multi::Record::ShortSnapshot { .. } | multi::Record::ImagePart(_) => {
+                unreachable!("only a disk has these")
+            }
         })
     }
 

@@ -2,6 +2,7 @@
 use core::{
     fmt,
     hash::{Hash, Hasher},
+    mem,
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -35,6 +36,19 @@ impl<S: StateMachine> Frozen<S> {
             Frozen::Snapshot(snapshot) => S::restore(snapshot),
             Frozen::Clone(state) => state.clone(),
         }
+    }
+
+    /// Takes commands of [`StateMachine::commands_after`].
+    pub(super) fn rebuild(&mut self, commands: &[S::Command]) {
+        // A clone is moved, because a write to data that it shares would copy that.
+        let mut state = match self {
+            Frozen::Snapshot(snapshot) => S::restore(snapshot),
+            Frozen::Clone(state) => mem::take(state),
+        };
+        for command in commands {
+            state.rebuild(command);
+        }
+        *self = Frozen::of(&state);
     }
 }
 

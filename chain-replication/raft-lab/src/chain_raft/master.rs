@@ -122,6 +122,7 @@ impl Master {
             Body::Hello { disk } if is_server => self.on_hello(from, *disk, out),
             Body::Confirm { round } if is_server => self.confirm(from, *epoch, *round, out),
             Body::Joined if is_server => self.on_joined(*epoch, out),
+            Body::Received { .. } if is_server => self.on_join_progress(*epoch),
             _ => out.note(Event::Chain(ChainEvent::IgnoredNonsense { from })),
         }
     }

@@ -96,6 +96,12 @@ impl Durable for Disk {
             Record::Chain(record) => self.chain.apply(record),
         }
     }
+
+    /// Only a server's state is large.
+    fn split(&self) -> Option<(Disk, Vec<Record>)> {
+        let (chain, records) = self.chain.split()?;
+        Some((Disk { raft: self.raft.clone(), chain }, records.into_iter().map(Record::Chain).collect()))
+    }
 }
 
 /// The observable state of a node.

@@ -53,14 +53,14 @@ pub fn salvaged(
 /// Returns one put for each key. A snapshot lists key–value pairs, and has a named key twice: with its name,
 /// and then with its value.
 fn puts(snapshot: &Snapshot, keeps_names: bool) -> impl Iterator<Item = Command> {
-    let pairs = &snapshot.0;
-    pairs.chunk_by(|(key, _), (next_key, _)| key == next_key).filter_map(move |pairs_of_key| {
-        match pairs_of_key {
-            [(_, Value::Text(name)), (_, value)] if keeps_names => {
-                Some(Command::named(name, Op::Put(value.clone())))
-            }
-            _ => pairs_of_key.last().map(|(key, value)| Command::Put { key: *key, value: value.clone() }),
-        }
+    let mut pairs = snapshot.pairs().peekable();
+    std::iter::from_fn(move || {
+        let (key, first) = pairs.next()?;
+        let second = pairs.next_if(|(next_key, _)| *next_key == key).map(|(_, value)| value);
+        Some(match (first, second) {
+            (Value::Text(name), Some(value)) if keeps_names => Command::named(name, Op::Put(value.clone())),
+            _ => Command::Put { key, value: second.unwrap_or(first).clone() },
+        })
     })
 }
 

@@ -193,6 +193,7 @@ impl Simulated for Sharded {
             .fixed("group_sizes shards joined")
             .free(free)
             .leads(Self::is_fault_target)
+            .for_operators(|request| matches!(request, synod_transactions::sharded::Request::Change(_)))
             .report(|node, config| {
                 let view = synod_protocol::Node::view(node);
                 let report = Report::new().term(view.current_term.0).follows(
