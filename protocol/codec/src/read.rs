@@ -338,7 +338,19 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64
         deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64
     }
-    any_numbers! { deserialize_i128 deserialize_u128 deserialize_f32 deserialize_f64 }
+    any_numbers! { deserialize_i128 deserialize_u128 deserialize_f64 }
+
+    /// A binary form holds an `f32` exactly, so another number was an `f64` to its writer. JSON has only digits.
+    fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
+        let tag = self.byte()?;
+        if tag == FLOAT && self.source != Source::Json {
+            let number = self.bytes.first_chunk().map_or(0.0, |bytes| f64::from_le_bytes(*bytes));
+            if f64::from(number as f32) != number && !number.is_nan() {
+                return Err(CodecError::new(format!("an f32 would round {number}")));
+            }
+        }
+        self.visit_number(tag, visitor)
+    }
 
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self.byte()? {

@@ -182,3 +182,13 @@ fn a_set_that_comes_back_in_another_order_is_decoded_once() {
     read_strictly::<(Counted, BTreeSet<BTreeSet<String>>)>(text).expect("nothing is unknown");
     assert_eq!(DECODES.load(Relaxed), 1);
 }
+
+#[test]
+fn an_f32_refuses_a_binary_number_that_it_would_round() {
+    let as_f32 = |number: f64| {
+        let mut binary = Vec::new();
+        write(&mut binary, &number);
+        synod_protocol_codec::read::<f32>(&binary).ok()
+    };
+    assert_eq!([0.1, 0.1_f32.into()].map(as_f32), [None, Some(0.1)]);
+}
