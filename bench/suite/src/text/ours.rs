@@ -8,7 +8,7 @@ impl Editor for Text {
     const NAME: &'static str = "synod";
 
     fn new(replica: u64) -> Text {
-        Text::new(ProcessId(replica))
+        Text::with_id(ProcessId(replica))
     }
 
     fn edit(&mut self, Edit(at, deleted, inserted): &Edit) {
