@@ -33,7 +33,7 @@ services:
     entrypoint:
       - sh
       - -ec
-      - synod certs; cd /certs; for it in n1 n2 n3 client; do cp ca.pem $$it.pem $$it.key /for/$$it; done
+      - synod certs; cd /certs; for it in n1 n2 n3; do cp ca.pem $$it.pem $$it.key /for/$$it; done; cp ca.pem admin.* /for/client
     configs: *config
     volumes: ["certs:/certs", "n1-certs:/for/n1", "n2-certs:/for/n2", "n3-certs:/for/n3", "client-certs:/for/client"]
   n1:

@@ -23,7 +23,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::{Code, Status, Streaming};
 
 use crate::{
-    Config, Error, Member, certs,
+    Config, Error, Member,
     error::reason,
     node::{SEGMENT_BYTES, restore::seed},
     proto::{Piece, TakeRequest, backup_client::BackupClient},
@@ -200,7 +200,7 @@ async fn open_stream(
     read: &str,
     time_limit: Duration,
 ) -> Result<(NodeId, Streaming<Piece>), Error> {
-    let tls = Tls::read(config, certs::CLIENT)?;
+    let tls = Tls::of_client(config)?;
     let deadline = Instant::now() + time_limit;
     loop {
         let mut failures = String::new();

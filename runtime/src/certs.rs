@@ -1,5 +1,5 @@
-//! Makes a certificate authority for development, and certificates for the nodes of a cluster and for a
-//! client.
+//! Makes a certificate authority for development, and certificates for the nodes of a cluster, for a client
+//! and for an operator.
 use std::{
     fs,
     io::Write,
@@ -16,11 +16,12 @@ use crate::{Config, Error, config::host, tls};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-/// The name of the files of a client.
+/// The names of the files of a client, and of an operator.
 pub(crate) const CLIENT: &str = "client";
+pub(crate) const OPERATOR: &str = "admin";
 
-/// Writes `NAME.pem` and `NAME.key` for each node and for a client, valid until `expires`, and returns their
-/// folder. An authority that is there already is kept, so that certificates can be renewed node by node.
+/// Writes `NAME.pem` and `NAME.key` for each node, a client and an operator, valid until `expires`, and returns
+/// their folder. An authority that is there already is kept, so that certificates can be renewed node by node.
 ///
 /// # Errors
 /// The config names no folder for them, it cannot be written, or its authority is another cluster's.
@@ -36,11 +37,12 @@ pub fn write(config: &Config, expires: SystemTime) -> Result<PathBuf, Error> {
             [config.certified_name(node.id)].into_iter().chain(host(&node.address).map(str::to_owned));
         (node.id.to_string(), names.collect())
     });
-    for (file, names) in nodes.chain([(CLIENT.to_owned(), Vec::new())]) {
+    let callers = [(CLIENT.to_owned(), Vec::new()), (OPERATOR.to_owned(), vec![config.operator_name()])];
+    for (file, names) in nodes.chain(callers) {
         let mut params = params(&format!("{file} of {}", config.name), names, expires)?;
         params.use_authority_key_identifier_extension = true;
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
-        if file != CLIENT {
+        if file != CLIENT && file != OPERATOR {
             params.extended_key_usages.push(ExtendedKeyUsagePurpose::ServerAuth);
         }
         let key = KeyPair::generate().map_err(generation_error)?;

@@ -21,7 +21,7 @@ use tonic::{
 use tonic_types::StatusExt;
 
 use crate::{
-    Config, Error, certs,
+    Config, Error,
     error::{other_cluster, reason},
     error_reason::Reason,
     markers::OTHER_CLUSTER,
@@ -183,7 +183,7 @@ impl Connections {
     /// Prepares the connections. With `only`, the client is pinned to that node.
     pub(crate) fn to(config: &Config, only: Option<NodeId>) -> Result<Connections, Error> {
         only.map(|id| config.require(id)).transpose()?;
-        let tls = Tls::read(config, certs::CLIENT)?;
+        let tls = Tls::of_client(config)?;
         Connections::with_tls(config, only, tls)
     }
 
@@ -222,8 +222,7 @@ impl Connections {
     fn add(&mut self, id: NodeId, address: &str) -> Result<(), Error> {
         if !self.channels.iter().any(|it| it.id == id && it.address == address) {
             let endpoint = tls::endpoint(&self.config, self.tls.as_ref(), id, address)?;
-            // On a slow link, a ping waits behind the request.
-            let channel = endpoint.keep_alive_timeout(10 * ATTEMPT_TIMEOUT).connect_lazy();
+            let channel = endpoint.connect_lazy();
             self.channels.push(Target { id, address: address.to_owned(), channel });
         }
         Ok(())
@@ -499,8 +498,8 @@ async fn open(channel: Channel, finished: Option<Session>) -> Result<Response<Se
 /// effect.
 fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option<CallError> {
     use Reason::{
-        KeyCollides, NoLiveMajority, RequestTooLong, SessionExpired, SessionOutdated, StoreFull, StoreLimit,
-        UnknownRequest, ValueTooLong,
+        KeyCollides, NoLiveMajority, NotAnOperator, RequestTooLong, SessionExpired, SessionOutdated,
+        StoreFull, StoreLimit, UnknownRequest, ValueTooLong,
     };
     let unknown = || Some(CallError::Unknown(format!("\n  {address}: {}", reason(status))));
     match (status.code(), Reason::of(status)) {
@@ -517,7 +516,8 @@ fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option
         (Code::Unimplemented, _) if status.message().is_empty() => {
             Some(CallError::Refused(format!("{address} has no such call; upgrade all nodes")))
         }
-        (Code::InvalidArgument | Code::Unimplemented | Code::Aborted | Code::OutOfRange, _)
+        (_, Some(NotAnOperator))
+        | (Code::InvalidArgument | Code::Unimplemented | Code::Aborted | Code::OutOfRange, _)
         | (_, Some(RequestTooLong | StoreFull | ValueTooLong | KeyCollides | NoLiveMajority | StoreLimit)) => {
             Some(CallError::Refused(reason(status)))
         }

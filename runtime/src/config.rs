@@ -179,6 +179,11 @@ impl Config {
         format!("{id}.{}.synod", self.name)
     }
 
+    /// Returns the name that an operator's certificate must have.
+    pub(crate) fn operator_name(&self) -> String {
+        format!("admin.{}.synod", self.name)
+    }
+
     /// Formats the config as TOML that [`Config::read`] reads back, if its paths are relative to the file's
     /// folder.
     pub fn to_toml(&self) -> String {

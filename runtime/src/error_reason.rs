@@ -38,9 +38,11 @@ pub(crate) enum Reason {
     UnknownRequest,
     /// The state machine's `query` has panicked on this read.
     QueryPanicked,
+    /// The call changes the cluster or takes a backup, and its certificate is only a client's.
+    NotAnOperator,
 }
 
-const NAMES_AND_CODES: [(Reason, &str, Code); 15] = [
+const NAMES_AND_CODES: [(Reason, &str, Code); 16] = [
     (Reason::NotLeader, "NOT_LEADER", Code::FailedPrecondition),
     (Reason::NoLeader, "NOT_LEADER", Code::Unavailable),
     (Reason::NoAnswer, "NO_ANSWER", Code::DeadlineExceeded),
@@ -56,6 +58,7 @@ const NAMES_AND_CODES: [(Reason, &str, Code); 15] = [
     (Reason::StoreLimit, "STORE_LIMIT", Code::ResourceExhausted),
     (Reason::UnknownRequest, "UNKNOWN_REQUEST", Code::InvalidArgument),
     (Reason::QueryPanicked, "QUERY_PANICKED", Code::Aborted),
+    (Reason::NotAnOperator, "NOT_AN_OPERATOR", Code::PermissionDenied),
 ];
 
 /// Returns the name of a status code in gRPC's specification.

@@ -58,6 +58,7 @@ pub(crate) mod affiliation;
 mod outbound;
 mod listener;
 mod router;
+mod roles;
 mod traced_rpc;
 mod services;
 mod report;
@@ -302,7 +303,7 @@ fn run(
     // An earlier release may have logged a user's types without field names. Such a log is replaced by a
     // snapshot that has them.
     if let Some(parts) = unbooted.converted() {
-        snapshot_bytes = conversion::convert(&mut log, data, parts)?.unwrap_or(snapshot_bytes);
+        snapshot_bytes = conversion::convert(&mut log, data, parts)?;
     }
     let (listener, metrics_listener) = bind()?;
     // The number grows each time the node's disk is replaced.
@@ -373,7 +374,7 @@ fn run(
         calls: calls::Calls::new(id, sessions::Sessions::new(id, disk_number, boots, session_numbers)),
         peers,
         // This budget limits the bytes of large responses to clients.
-        long_answers: client_limits::LongAnswerBudget::new(),
+        long_answers: client_limits::LongAnswerBudget::default(),
         host,
     };
     let seed = RandomState::new().hash_one(incarnation_number);

@@ -9,6 +9,8 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
+use hyper_timeout::TimeoutConnector;
+use hyper_util::client::legacy::connect::HttpConnector;
 use synod_protocol::NodeId;
 use tokio_rustls::{
     TlsAcceptor,
@@ -18,23 +20,35 @@ use tokio_rustls::{
         server::{WebPkiClientVerifier, danger::ClientCertVerifier},
     },
 };
-use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
+use tonic::transport::{Channel, ClientTlsConfig, Endpoint, Identity};
 
-use crate::{Config, Error, error::with_causes};
+use crate::{
+    Config, Error,
+    certs::{CLIENT, OPERATOR},
+    error::with_causes,
+};
+
+mod revoked;
+pub(crate) use revoked::Revoked;
+use revoked::ServerVerifier;
 
 /// A peer that answers no ping within this time counts as unreachable. TCP alone would need minutes to notice
 /// a cut cable.
 pub(crate) const PING_TIMEOUT: Duration = Duration::from_secs(2);
+/// On a connection for calls, a ping waits behind the requests. So it gets as long as a call does.
+const CALL_PING_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The certificate of this process, and the authority that it trusts. It has no `Debug`, because it has a
 /// key.
 #[derive(Clone)]
 pub(crate) struct Tls {
     client: ClientTlsConfig,
+    server_verifier: Arc<ServerVerifier>,
+    pub(crate) revoked: Revoked,
     pub(crate) acceptor: TlsAcceptor,
     certificate: CertificateDer<'static>,
     pub(crate) validities: Vec<Validity>,
-    /// The files that this was made of, each with its content.
+    /// The files that this was made of, each with its content. `revoked.pem` is empty if it is missing.
     files: Arc<[(PathBuf, Vec<u8>)]>,
 }
 
@@ -77,23 +91,28 @@ impl Validity {
 }
 
 impl Tls {
-    /// Reads `ca.pem`, `NAME.pem` and `NAME.key`, and checks them as a peer would. `None`: the cluster speaks
-    /// plaintext.
-    pub(crate) fn read(config: &Config, name: &str) -> Result<Option<Tls>, Error> {
+    /// Reads `ca.pem`, `NAME.pem`, `NAME.key` and any `revoked.pem`, and checks them as a peer would. `None`:
+    /// the cluster speaks plaintext.
+    fn read(config: &Config, name: &str) -> Result<Option<Tls>, Error> {
         let Some(folder) = &config.certs else { return Ok(None) };
-        let paths =
-            ["ca.pem".to_owned(), format!("{name}.pem"), format!("{name}.key")].map(|it| folder.join(it));
-        let [ca_path, own_path, key_path] = &paths;
+        let paths = ["ca.pem", &format!("{name}.pem"), &format!("{name}.key"), "revoked.pem"]
+            .map(|it| folder.join(it));
+        let [ca_path, own_path, key_path, revoked_path] = &paths;
         let read = |path| fs::read(path).map_err(|error| file_error(path, &error.to_string()));
         let ca = read(ca_path)?;
         let own = read(own_path)?;
         let key = read(key_path)?;
+        let revoked_pem = if revoked_path.exists() { read(revoked_path)? } else { Vec::new() };
+        let revoked = Revoked::read(revoked_path, &revoked_pem)?;
 
         let authorities = certificates(ca_path, &ca)?;
         let verifier = verifier(&authorities).map_err(|why| file_error(ca_path, &why))?;
         let chain = certificates(own_path, &own)?;
         let verified = verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now());
         verified.map_err(|error| file_error(own_path, &describe_error(&error)))?;
+        if revoked.contains(&chain[0]) {
+            return Err(file_error(own_path, "the certificate is in revoked.pem"));
+        }
         let validities = [("node", own_path, &chain), ("authority", ca_path, &authorities)]
             .into_iter()
             .filter_map(|(holder, path, certificates)| Validity::of(holder, path, certificates, &*verifier))
@@ -108,12 +127,14 @@ impl Tls {
         let mut server = server
             .map_err(|error| file_error(key_path, &format!("it is not the certificate's key ({error})")))?;
         server.alpn_protocols = vec![b"h2".to_vec()];
-        let client = ClientTlsConfig::new()
-            .ca_certificate(Certificate::from_pem(&ca))
-            .identity(Identity::from_pem(&own, &key));
-        let files = paths.into_iter().zip([ca, own, key]).collect();
+        let client = ClientTlsConfig::new().identity(Identity::from_pem(&own, &key));
+        let server_verifier = ServerVerifier::new(roots(&authorities), revoked.clone())
+            .map_err(|why| file_error(ca_path, &why))?;
+        let files = paths.into_iter().zip([ca, own, key, revoked_pem]).collect();
         Ok(Some(Tls {
             client,
+            server_verifier: Arc::new(server_verifier),
+            revoked,
             acceptor: Arc::new(server).into(),
             certificate: chain[0].clone(),
             validities,
@@ -123,7 +144,13 @@ impl Tls {
 
     /// Says whether the files are still as they were read.
     pub(crate) fn matches_files(&self) -> bool {
-        self.files.iter().all(|(path, content)| fs::read(path).is_ok_and(|now| now == *content))
+        self.files.iter().all(|(path, content)| fs::read(path).unwrap_or_default() == *content)
+    }
+
+    /// Reads an operator's certificate if this machine has one, and otherwise a client's.
+    pub(crate) fn of_client(config: &Config) -> Result<Option<Tls>, Error> {
+        let has_key = |folder: &PathBuf| folder.join(OPERATOR).with_extension("key").exists();
+        Tls::read(config, if config.certs.as_ref().is_some_and(has_key) { OPERATOR } else { CLIENT })
     }
 
     /// Reads the files as [`Tls::read`] does, for a node, whose certificate must have its name.
@@ -148,10 +175,16 @@ fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-fn verifier(authorities: &[CertificateDer<'static>]) -> Result<Arc<dyn ClientCertVerifier>, String> {
+fn roots(authorities: &[CertificateDer<'static>]) -> Arc<RootCertStore> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(authorities.to_vec());
-    WebPkiClientVerifier::builder_with_provider(roots.into(), provider()).build().map_err(|it| it.to_string())
+    roots.into()
+}
+
+fn verifier(authorities: &[CertificateDer<'static>]) -> Result<Arc<dyn ClientCertVerifier>, String> {
+    WebPkiClientVerifier::builder_with_provider(roots(authorities), provider())
+        .build()
+        .map_err(|it| it.to_string())
 }
 
 /// Checks a certificate as a peer with this `ca.pem` would at that time.
@@ -175,11 +208,23 @@ pub(crate) fn endpoint(
     let scheme = if tls.is_some() { "https" } else { "http" };
     let endpoint = Endpoint::from_shared(format!("{scheme}://{address}")).map_err(refused)?;
     let endpoint = endpoint.connect_timeout(PING_TIMEOUT).http2_keep_alive_interval(PING_TIMEOUT / 2);
-    let endpoint = endpoint.keep_alive_timeout(PING_TIMEOUT);
+    let endpoint = endpoint.keep_alive_timeout(CALL_PING_TIMEOUT);
     let Some(tls) = tls else { return Ok(endpoint) };
-    endpoint
-        .tls_config(tls.client.clone().domain_name(config.certified_name(id)).timeout(PING_TIMEOUT))
-        .map_err(refused)
+    let client = tls.client.clone().domain_name(config.certified_name(id)).timeout(PING_TIMEOUT);
+    endpoint.tls_config_with_verifier(client, tls.server_verifier.clone()).map_err(refused)
+}
+
+/// Opens the connection for a stream of messages. A ping may wait behind a long one for any time, so only
+/// silence ends the connection: an idle peer answers pings, and a busy one sends signs of life.
+pub(crate) async fn connect_to_peer(endpoint: &Endpoint) -> Result<Channel, tonic::transport::Error> {
+    const NEVER: Duration = Duration::from_secs(365 * 24 * 3_600);
+    let mut tcp = HttpConnector::new();
+    tcp.enforce_http(false);
+    tcp.set_nodelay(true);
+
+    let mut connector = TimeoutConnector::new(tcp);
+    connector.set_read_timeout(Some(PING_TIMEOUT / 2 + PING_TIMEOUT));
+    endpoint.clone().keep_alive_timeout(NEVER).connect_with_connector(connector).await
 }
 
 pub(crate) fn is_valid_for(certificate: &CertificateDer<'_>, name: &str) -> bool {

@@ -3,7 +3,7 @@
 //!
 //! An output leaves only when the records written before it are durable, unless the node has marked it as
 //! *early*.
-use std::{collections::VecDeque, io, ops::Range, time::Duration};
+use std::{borrow::Cow, collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_protocol::{
@@ -20,6 +20,8 @@ use crate::{
 
 /// A node that keeps itself busy lets the server read its sockets after this many steps.
 const STEPS_PER_TICK: usize = 64;
+/// An output that waits counts for this many bytes beside its content.
+const OUTPUT_BYTES: usize = 1 << 10;
 
 pub(crate) struct Driver {
     /// The incarnation number, which differs between any two boots.
@@ -41,6 +43,9 @@ pub(crate) struct Driver {
     synced: u64,
     /// Outputs that wait, oldest first.
     waiting: VecDeque<Output>,
+    /// The bytes of those outputs and of `to_itself`, and the part of them that is in long answers.
+    held_bytes: usize,
+    held_answer_bytes: usize,
     /// The node's messages to itself, with their trace contexts. `tick` delivers them.
     to_itself: VecDeque<(PacketId, Option<Context>, Box<dyn AnyMessage>)>,
     /// Seeds the random choices of each step.
@@ -82,6 +87,22 @@ struct Output {
 enum OutputContent {
     Message(NodeId, Box<dyn AnyMessage>),
     Answer(Caller, AnyAnswer),
+}
+
+impl OutputContent {
+    fn bytes(&self) -> usize {
+        match self {
+            OutputContent::Message(_, message) => message.bytes(),
+            OutputContent::Answer(_, answer) => answer.bytes,
+        }
+    }
+
+    fn long_answer_bytes(&self) -> usize {
+        match self {
+            OutputContent::Answer(_, answer) if answer.bytes > Limits::SHORT_ANSWER_BYTES => answer.bytes,
+            _ => 0,
+        }
+    }
 }
 
 impl Effects for CollectedEffects {
@@ -158,6 +179,8 @@ impl Driver {
             keep_alive: None,
             synced: records,
             waiting: VecDeque::new(),
+            held_bytes: 0,
+            held_answer_bytes: 0,
             to_itself: VecDeque::new(),
             choice_rng,
             sequence: 0,
@@ -170,6 +193,7 @@ impl Driver {
 
     fn handle(&mut self, input: Input, parent: Option<Context>, wire: &mut dyn Wire) {
         let clock = self.clock_at_boot.after(self.steps.now - Time::ZERO);
+        self.node.set_answer_room(wire.answer_room().saturating_sub(self.held_answer_bytes));
         self.node.step(&mut self.steps, clock, self.choice_rng.random(), input, parent);
         self.execute_effects(wire);
     }
@@ -183,6 +207,8 @@ impl Driver {
         self.node.take_effects(self.steps.now, &mut self.effects);
         while let Some(output) = self.effects.outputs.pop_front() {
             if self.synced < output.after_records {
+                self.held_bytes += output.content.bytes();
+                self.held_answer_bytes += output.content.long_answer_bytes();
                 self.waiting.push_back(output);
             } else {
                 self.send_output(output, wire);
@@ -216,6 +242,7 @@ impl Driver {
 
         let sent = match content {
             OutputContent::Message(to, message) if to == self.steps.id => {
+                self.held_bytes += message.bytes();
                 return self.to_itself.push_back((packet, context, message));
             }
             OutputContent::Message(to, _) if !is_early && self.fragments.blocks(to) => Err(Loss::Lost),
@@ -279,11 +306,50 @@ impl Driver {
     /// A typed client decodes the answer to the algorithm's Rust type, and so needs an encoding that
     /// preserves the exact value.
     fn answer(&mut self, packet: PacketId, caller: Caller, answer: &AnyAnswer, wire: &mut dyn Wire) {
-        if wire.answer(caller, self.node.answer_in_json(answer, wire.is_typed(caller))) {
+        if answer.lacks_room || answer.bytes > Limits::SHORT_ANSWER_BYTES && wire.answer_room() == 0 {
+            wire.refuse_for_lack_of_room(caller);
+            self.emit_dropped(packet, Loss::Lost);
+        } else if wire.answer(caller, self.node.answer_in_json(answer, wire.is_typed(caller))) {
             self.node.emit(&mut self.steps, DriverStep::Returned { packet, caller, answer });
         } else {
             self.emit_dropped(packet, Loss::Down);
         }
+    }
+
+    /// Decodes a peer's message or relayed answer, and hands it on.
+    fn deliver_whole(
+        &mut self,
+        from: NodeId,
+        disk: DiskId,
+        parcel: Cow<'_, Parcel>,
+        wire: &mut dyn Wire,
+    ) -> Result<(), String> {
+        let packet = packet(from, parcel.life, parcel.sequence);
+        if parcel.kind == Parcel::ANSWER {
+            let (caller, answer) = self
+                .node
+                .decode_answer(&parcel.payload)
+                .map_err(|why| format!("it is not an answer: {why}"))?;
+            self.answer(packet, caller, &answer, wire);
+            return Ok(());
+        }
+
+        let message = self.node.decode_message(&parcel.payload)?;
+        if message.kind() != parcel.kind {
+            return Err(format!("it is a {}, but its envelope names another kind", message.kind()));
+        }
+        // A whole state is freed before the node encodes it again for its log.
+        let context = parcel.context;
+        drop(parcel);
+
+        // The node fences off a sender that runs on another disk than the cluster has admitted for it, such
+        // as one that was replaced.
+        if self.node.fences(from, disk, &*message) {
+            self.emit_dropped(packet, Loss::Lost);
+        } else {
+            self.handle(Input::Message(packet, from, message), context, wire);
+        }
+        Ok(())
     }
 
     /// Sends the fragments, receipts and copies of keep-alives that are due. They are not steps of the node,
@@ -318,48 +384,22 @@ impl Machine for Driver {
         wire: &mut dyn Wire,
     ) -> Result<(), String> {
         self.steps.now = now;
-        if fragments::KINDS.contains(&&*parcel.kind) {
-            let whole = self.fragments.receive(now, from, parcel)?;
-            return whole.map_or(Ok(()), |whole| self.deliver(now, from, disk, &whole, wire));
+        if !fragments::KINDS.contains(&&*parcel.kind) {
+            return self.deliver_whole(from, disk, Cow::Borrowed(parcel), wire);
         }
-
-        let packet = packet(from, parcel.life, parcel.sequence);
-        if parcel.kind == Parcel::ANSWER {
-            let (caller, answer) = self
-                .node
-                .decode_answer(&parcel.payload)
-                .map_err(|why| format!("it is not an answer: {why}"))?;
-            self.answer(packet, caller, &answer, wire);
-            return Ok(());
+        match self.fragments.receive(now, from, parcel)? {
+            Some(whole) => self.deliver_whole(from, disk, Cow::Owned(whole), wire),
+            None => Ok(()),
         }
-
-        let message = self.node.decode_message(&parcel.payload)?;
-        if message.kind() != parcel.kind {
-            return Err(format!("it is a {}, but its envelope names another kind", message.kind()));
-        }
-
-        // The node fences off a sender that runs on another disk than the cluster has admitted for it, such
-        // as one that was replaced.
-        if self.node.fences(from, disk, &*message) {
-            self.emit_dropped(packet, Loss::Lost);
-        } else {
-            self.handle(Input::Message(packet, from, message), parcel.context, wire);
-        }
-        Ok(())
     }
 
-    fn request(
-        &mut self,
-        now: Time,
-        caller: Caller,
-        request: &str,
-        parent: Option<Context>,
-        wire: &mut dyn Wire,
-    ) -> Result<(), String> {
+    fn decode(&self, request: &str) -> Result<DecodedRequest, String> {
         let request = self.node.decode_request(request)?;
-        let decoded = DecodedRequest { request, is_read: false, asks_for_read_index: false };
-        self.submit(now, caller, decoded, parent, wire);
-        Ok(())
+        Ok(DecodedRequest { request, is_read: false, asks_for_read_index: false })
+    }
+
+    fn is_for_operators(&self, decoded: &DecodedRequest) -> bool {
+        self.node.is_for_operators(&decoded.request)
     }
 
     fn replica(&mut self) -> Option<&mut dyn ReplicaMachine> {
@@ -395,6 +435,8 @@ impl Machine for Driver {
         self.synced = records;
         self.node.emit(&mut self.steps, DriverStep::Synced { records });
         while let Some(output) = self.waiting.pop_front_if(|output| output.after_records <= records) {
+            self.held_bytes -= output.content.bytes();
+            self.held_answer_bytes -= output.content.long_answer_bytes();
             self.send_output(output, wire);
         }
     }
@@ -415,6 +457,7 @@ impl Machine for Driver {
                 self.handle(Input::Timer, None, wire);
             }
             if let Some((packet, parent, message)) = own_message {
+                self.held_bytes -= message.bytes();
                 self.handle(Input::Message(packet, self.steps.id, message), parent, wire);
             }
         }
@@ -457,5 +500,10 @@ impl Machine for Driver {
 
     fn waiting(&self) -> usize {
         self.waiting.len()
+    }
+
+    fn held_bytes(&self) -> usize {
+        let outputs = self.waiting.len() + self.to_itself.len();
+        self.held_bytes + outputs * OUTPUT_BYTES + self.node.unapplied_bytes()
     }
 }

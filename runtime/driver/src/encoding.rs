@@ -14,12 +14,17 @@ pub(crate) trait Encoding: Send + 'static {
     /// Works like `write`, and always checks that the bytes decode to the same value.
     fn write_checked<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
     fn read<T: Data>(bytes: &[u8]) -> Result<T, String>;
-    /// Says whether a message must be sent in fragments.
-    fn is_long<T: Data>(message: &T) -> bool;
+    /// Says whether a message of this [`rough_length`] must be sent in fragments.
+    fn is_long<T: Data>(message: &T, rough_length: u64) -> bool;
 
     /// Serialises a response to a client as text, which `from_text` decodes to an equal value.
     fn to_text<T: Data>(value: &T) -> Option<String>;
     fn from_text<T: Data>(text: &str) -> Result<T, String>;
+}
+
+/// Estimates the bytes of a message, but only as far as it matters for fragments.
+pub(crate) fn rough_length<T: Data>(message: &T) -> u64 {
+    codec::rough_length(message, MAX_UNFRAGMENTED_BYTES)
 }
 
 /// Identifies fields and variants by position. That is safe only for Synod's own algorithms, which never
@@ -47,8 +52,8 @@ impl Encoding for Compact {
         codec::read_compact(bytes)
     }
 
-    fn is_long<T: Data>(message: &T) -> bool {
-        codec::rough_length(message, MAX_UNFRAGMENTED_BYTES) > MAX_UNFRAGMENTED_BYTES
+    fn is_long<T: Data>(_: &T, rough_length: u64) -> bool {
+        rough_length > MAX_UNFRAGMENTED_BYTES
     }
 
     fn to_text<T: Data>(value: &T) -> Option<String> {
@@ -81,12 +86,11 @@ impl Encoding for Named {
 
     /// Leaves a margin of a factor of four, because the binary encoding with names can be several times as
     /// long as the JSON.
-    fn is_long<T: Data>(message: &T) -> bool {
+    fn is_long<T: Data>(message: &T, unescaped: u64) -> bool {
         const LIMIT: u64 = MAX_UNFRAGMENTED_BYTES / 4;
         const LONGEST_ESCAPE: u64 = 6;
 
         // Counting the escapes reads each byte, so it is done only if they can decide.
-        let unescaped = codec::rough_length(message, LIMIT);
         unescaped > LIMIT || unescaped * LONGEST_ESCAPE > LIMIT && codec::json_length(message) > LIMIT
     }
 

@@ -34,8 +34,11 @@ const FRAGMENT_BYTES: usize = 2 << 20;
 /// once.
 const WINDOW_BYTES: usize = 4 << 20;
 
-/// A transfer without progress for this long has lost a parcel, or its peer.
-const TIMEOUT: Duration = Duration::from_secs(10);
+/// A transfer without progress for this long has lost its peer. A peer that has restarted ends it sooner.
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// The probes that waited behind lost fragments report their gap at about the same time. A later report of it
+/// means that the fragments were lost again.
+const SAME_GAP_TIME: Duration = Duration::from_secs(1);
 /// A transfer without progress sends a probe, which is an empty fragment, at this interval.
 const PROBE_INTERVAL: Duration = Duration::from_millis(250);
 /// The driver asks at this interval whether a message is encoded.
@@ -233,7 +236,10 @@ impl Fragments {
                 return Ok(None);
             }
             None if offset == 0 => {
-                Parcel { life: incarnation, sequence, kind: kind.into(), context, payload: Vec::new() }
+                // A buffer that grows is copied, which would stall the node and double the memory.
+                let mut payload = Vec::new();
+                payload.try_reserve_exact(length as usize).map_err(|error| error.to_string())?;
+                Parcel { life: incarnation, sequence, kind: kind.into(), context, payload }
             }
             // This node has restarted since the first fragment, or has missed that. A receipt for zero bytes
             // ends the transfer.
@@ -273,7 +279,10 @@ impl Fragments {
 
         // Several probes may report one gap.
         if is_gap {
-            if received <= outgoing.sent && outgoing.resumed_at.replace(received) != Some(received) {
+            let is_reported_again =
+                outgoing.resumed_at == Some(received) && now < outgoing.last_progress.after(SAME_GAP_TIME);
+            if received <= outgoing.sent && !is_reported_again {
+                outgoing.resumed_at = Some(received);
                 outgoing.last_progress = now;
                 outgoing.sent = received;
                 outgoing.received = received;

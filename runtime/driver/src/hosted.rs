@@ -5,20 +5,24 @@
 use std::{any::Any, borrow::Cow, marker::PhantomData, ops::Range, time::Duration};
 
 use synod_protocol::{
-    self as protocol, Answer, Caller, DiskId, Effect, Event, Loss, Message, Node, NodeId, PacketId, Place,
-    Step, StepKind, Time,
+    self as protocol, Answer, Caller, DiskId, Effect, Event, Loss, Node, NodeId, PacketId, Place, Step,
+    StepKind, Time,
     deployment::{Deployment, Report},
     served::RpcEvent,
+    weight,
 };
 use synod_runtime_log::codec;
 
 use crate::{
     Context, EncodeParts, Recorder, ReplicaMachine, Tracer,
-    encoding::Encoding,
+    encoding::{Encoding, rough_length},
     setup::{Replaying, Setup},
     snapshot_worker::SnapshotWorker,
 };
 
+mod message;
+pub(crate) use message::AnyMessage;
+use message::TypedMessage;
 mod replica;
 
 /// A node as the driver sees it.
@@ -32,6 +36,8 @@ pub(crate) trait Hosted {
         input: Input,
         parent: Option<Context>,
     );
+    /// Limits the bytes of the long answers that the next step builds.
+    fn set_answer_room(&mut self, bytes: usize);
     /// Passes the effects of the last step to `to`, in order.
     fn take_effects(&mut self, now: Time, to: &mut dyn Effects);
     /// Emits a step that the node has not taken itself. Returns the trace context to attach to the step's
@@ -70,6 +76,9 @@ pub(crate) trait Hosted {
     fn view(&self) -> serde_json::Result<Vec<u8>>;
     /// Returns a function that encodes the durable state.
     fn snapshot(&self) -> EncodeParts;
+    /// Returns the bytes of the records that the copy for snapshots still lacks.
+    fn unapplied_bytes(&self) -> usize;
+    fn is_for_operators(&self, request: &AnyRequest) -> bool;
 
     fn replica(&mut self) -> Option<&mut dyn ReplicaMachine>;
 }
@@ -86,42 +95,6 @@ pub(crate) trait Effects {
     fn count_event(&mut self, event: &'static str);
 }
 
-/// A message stays unencoded until it leaves, because a long one is encoded by another thread.
-pub(crate) trait AnyMessage: Any + Send {
-    fn kind(&self) -> &'static str;
-    /// Says whether the message must be sent in fragments.
-    fn is_long(&self) -> bool;
-    /// Encodes the message. If encoding fails, the payload holds the error, which the receiver reports.
-    fn encode(&self) -> Vec<u8>;
-}
-
-struct TypedMessage<M, E>(M, PhantomData<E>);
-
-impl<M: Message, E: Encoding> TypedMessage<M, E> {
-    fn boxed(message: M) -> Box<dyn AnyMessage> {
-        Box::new(TypedMessage::<M, E>(message, PhantomData))
-    }
-}
-
-impl<M: Message, E: Encoding> AnyMessage for TypedMessage<M, E> {
-    fn kind(&self) -> &'static str {
-        self.0.kind()
-    }
-
-    fn is_long(&self) -> bool {
-        E::is_long(&self.0)
-    }
-
-    fn encode(&self) -> Vec<u8> {
-        let mut payload = Vec::with_capacity(256);
-        if let Err(why) = E::write(&mut payload, &self.0) {
-            payload.clear();
-            codec::write_unwritable(&mut payload, &why);
-        }
-        payload
-    }
-}
-
 pub(crate) struct AnyRequest(Box<dyn Any>);
 
 pub(crate) struct AnyAnswer {
@@ -129,6 +102,9 @@ pub(crate) struct AnyAnswer {
     /// Whether another node has relayed the answer as JSON that loses information. Only a client that wants
     /// JSON may get such an answer.
     is_inexact: bool,
+    pub(crate) bytes: usize,
+    /// Whether this redirect stands for an answer that the node had no room to build.
+    pub(crate) lacks_room: bool,
 }
 
 /// Marks a relayed answer as inexact. No valid JSON begins with this byte.
@@ -318,7 +294,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
             Input::Message(packet, from, message) => {
                 let decoded: Box<TypedMessage<N::Message, E>> =
                     (message as Box<dyn Any>).downcast().expect(DOWNCAST_CANNOT_FAIL);
-                (Some(packet), protocol::Input::Message(from, decoded.0))
+                (Some(packet), protocol::Input::Message(from, decoded.message))
             }
             Input::Request(packet, caller, request) | Input::ReadIndex(packet, caller, request) => (
                 Some(packet),
@@ -343,16 +319,25 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         });
     }
 
+    fn set_answer_room(&mut self, bytes: usize) {
+        self.effects.set_answer_room(bytes);
+    }
+
     fn take_effects(&mut self, now: Time, to: &mut dyn Effects) {
         let mut stand_in = self.effects.take_stand_in();
+        let is_out_of_room = self.effects.is_out_of_answer_room();
         let (list, is_early) = self.effects.drain_with_early();
         for (effect, index) in list.zip(0..) {
             match effect {
                 Effect::Send(node, message) => {
-                    to.send(index, node, TypedMessage::<_, E>::boxed(message), is_early(index))
+                    let message = TypedMessage::<_, E>::boxed(rough_length(&message), message);
+                    to.send(index, node, message, is_early(index))
                 }
                 Effect::Reply(caller, answer) => {
-                    to.reply(index, caller, AnyAnswer { value: Box::new(answer), is_inexact: false })
+                    let bytes = weight(&answer);
+                    let lacks_room = is_out_of_room && answer == Answer::Elsewhere(Some(caller.via));
+                    let value = Box::new(answer);
+                    to.reply(index, caller, AnyAnswer { value, is_inexact: false, bytes, lacks_room })
                 }
                 Effect::Persist(record) => {
                     // The algorithm may offer a shorter form of the record for the log.
@@ -438,7 +423,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String> {
-        E::read::<N::Message>(bytes).map(TypedMessage::<_, E>::boxed)
+        Ok(TypedMessage::<N::Message, E>::boxed(0, E::read(bytes)?))
     }
 
     fn decode_request(&self, json: &str) -> Result<AnyRequest, String> {
@@ -466,7 +451,8 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         let inexact = json.strip_prefix(INEXACT_PREFIX);
         let text = String::from_utf8_lossy(inexact.unwrap_or(json));
         let (caller, answer): (Caller, Answer<N::Response>) = E::from_text(&text)?;
-        Ok((caller, AnyAnswer { value: Box::new(answer), is_inexact: inexact.is_some() }))
+        let value = Box::new(answer);
+        Ok((caller, AnyAnswer { value, is_inexact: inexact.is_some(), bytes: json.len(), lacks_room: false }))
     }
 
     fn answer_in_json(&self, answer: &AnyAnswer, needs_exact_value: bool) -> Answer<String> {
@@ -483,7 +469,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool {
         let decoded: &TypedMessage<N::Message, E> =
             (message as &dyn Any).downcast_ref().expect(DOWNCAST_CANNOT_FAIL);
-        self.node.fences(from, disk, &decoded.0)
+        self.node.fences(from, disk, &decoded.message)
     }
 
     fn leads(&self) -> bool {
@@ -501,6 +487,15 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
 
     fn snapshot(&self) -> EncodeParts {
         self.snapshot_worker.encode_in_parts::<E>()
+    }
+
+    fn unapplied_bytes(&self) -> usize {
+        self.snapshot_worker.queued.bytes()
+    }
+
+    fn is_for_operators(&self, request: &AnyRequest) -> bool {
+        let request = request.0.downcast_ref().expect(DOWNCAST_CANNOT_FAIL);
+        (self.deployment.is_for_operators)(request) || (self.default_deployment.is_for_operators)(request)
     }
 
     fn replica(&mut self) -> Option<&mut dyn ReplicaMachine> {

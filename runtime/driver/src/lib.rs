@@ -10,6 +10,10 @@
 mod machine;
 pub use machine::{Boot, Context, Headers, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
 
+mod meter;
+#[doc(hidden)]
+pub use meter::{Charge, Meter};
+
 mod replica;
 #[doc(hidden)]
 pub use replica::{DecodedRequest, ReplicaMachine};

@@ -109,12 +109,25 @@ pub trait Machine {
         request: &str,
         parent: Option<Context>,
         wire: &mut dyn Wire,
-    ) -> Result<(), String>;
+    ) -> Result<(), String> {
+        let decoded = self.decode(request)?;
+        self.submit(now, caller, decoded, parent, wire);
+        Ok(())
+    }
+
+    /// Parses a client's request, in JSON, for [`submit`](Machine::submit).
+    ///
+    /// # Errors
+    /// It is not a request of this algorithm.
+    fn decode(&self, request: &str) -> Result<DecodedRequest, String>;
+
+    /// Says whether a request changes the cluster itself, such as its members.
+    fn is_for_operators(&self, request: &DecodedRequest) -> bool;
 
     /// Returns the node as a replica of a user's state machine, if it is one.
     fn replica(&mut self) -> Option<&mut dyn ReplicaMachine>;
 
-    /// Delivers a request that the [`replica`](Machine::replica) has decoded.
+    /// Delivers a request that this or its [`replica`](Machine::replica) has decoded.
     fn submit(
         &mut self,
         now: Time,
@@ -160,6 +173,9 @@ pub trait Machine {
 
     /// Returns how many outputs wait for the disk.
     fn waiting(&self) -> usize;
+
+    /// Returns the bytes in the driver's queues. They drain without any further input.
+    fn held_bytes(&self) -> usize;
 }
 
 /// The transport for a node's messages and responses.
@@ -170,6 +186,16 @@ pub trait Wire {
 
     /// Answers a client of this node, in JSON. Returns whether the client was still waiting.
     fn answer(&mut self, caller: Caller, answer: Answer<String>) -> bool;
+
+    /// Returns how many bytes of long answers it takes now.
+    #[doc(hidden)]
+    fn answer_room(&self) -> usize {
+        usize::MAX
+    }
+
+    /// Fails a call whose long answer has no room, so that its client tries again.
+    #[doc(hidden)]
+    fn refuse_for_lack_of_room(&mut self, _caller: Caller) {}
 
     /// Says whether a connection to this peer is open.
     #[doc(hidden)]

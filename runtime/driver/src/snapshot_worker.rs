@@ -7,7 +7,7 @@ use std::{any::Any, iter, sync::mpsc, thread};
 
 use synod_protocol::{Data, Durable, Garbage};
 
-use crate::encoding::Encoding;
+use crate::{Meter, encoding::Encoding};
 
 /// The parts of a snapshot: a durable state, and the records that follow it. Each part is encoded when it is
 /// asked for.
@@ -60,11 +60,14 @@ pub(crate) struct SnapshotWorker<D: Durable> {
     /// The records that are not yet sent to the thread, and their length.
     batch: Vec<D::Record>,
     bytes: usize,
+    /// Counts the records that the thread has yet to apply.
+    pub(crate) queued: Meter,
 }
 
 impl<D: Durable> SnapshotWorker<D> {
     pub(crate) fn start(durable: D) -> Self {
-        SnapshotWorker { thread: Thread::start(Box::new(durable)), batch: Vec::new(), bytes: 0 }
+        let thread = Thread::start(Box::new(durable));
+        SnapshotWorker { thread, batch: Vec::new(), bytes: 0, queued: Meter::default() }
     }
 
     pub(crate) fn apply(&mut self, record: D::Record, bytes: usize) {
@@ -82,13 +85,14 @@ impl<D: Durable> SnapshotWorker<D> {
 
     /// Has the thread apply the batch of records, and then run `job`.
     pub(crate) fn after_batch(&mut self, job: impl FnOnce(&mut D) + Send + 'static) {
-        self.bytes = 0;
+        let charge = self.queued.charge(std::mem::take(&mut self.bytes));
         let batch = std::mem::take(&mut self.batch);
         self.thread.run(Box::new(move |state| {
             let durable = downcast::<D>(state);
             for record in &batch {
                 durable.apply(record);
             }
+            drop(charge);
             job(durable);
         }));
     }

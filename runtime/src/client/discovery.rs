@@ -6,7 +6,7 @@ use tonic::{Code, Response, Status};
 
 use super::{ATTEMPT_TIMEOUT, Connections, NO_ANSWER, NOT_BEGUN};
 use crate::{
-    Config, Error, certs,
+    Config, Error,
     error::reason,
     proto::{MemberList, StatusRequest, admin_client::AdminClient},
     tls::Tls,
@@ -40,7 +40,7 @@ impl Discovery {
     /// # Errors
     /// The cluster has certificates, and that one cannot be used.
     pub fn by_client(config: &Config) -> Result<Discovery, Error> {
-        Discovery::run(config, Tls::read(config, certs::CLIENT)?)
+        Discovery::run(config, Tls::of_client(config)?)
     }
 
     /// Asks with this node's certificate.

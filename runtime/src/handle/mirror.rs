@@ -13,6 +13,7 @@ use synod_protocol::{
     StateMachine,
     host::{AnyValue, typed},
 };
+use synod_runtime_driver::Charge;
 use tokio::sync::{Mutex, watch};
 
 use super::Leadership;
@@ -30,6 +31,7 @@ pub(crate) enum Update {
     Commands {
         position: u64,
         commands: Vec<AnyValue>,
+        _charge: Charge,
     },
     Leadership(Option<Leadership>),
     NoState,
@@ -75,7 +77,7 @@ impl<M: StateMachine> Mirror<M> {
                 *copy = state.downcast::<M>().expect("a handle has the type of its node").into();
                 self.applied.send_replace(Applied::UpTo(position));
             }
-            Update::Commands { position, commands } => {
+            Update::Commands { position, commands, .. } => {
                 for command in commands {
                     self.unshared(copy).apply(typed(&*command));
                 }

@@ -68,6 +68,7 @@ impl Service {
                 // The answer is not decoded to the algorithm's own type.
                 is_typed: false,
                 asks_for_read_index: false,
+                role: super::roles::Role::Operator,
                 traced: None,
                 deadline: None,
                 reply,

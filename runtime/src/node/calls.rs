@@ -15,6 +15,7 @@ use tonic::Status;
 
 use super::{
     backlog::Backlog,
+    roles::Role,
     sessions::{self, Sessions},
     shedder::Shedder,
     traced_rpc::TracedRpc,
@@ -48,6 +49,7 @@ pub(super) struct QueuedCall {
     pub(super) is_typed: bool,
     /// The call asks for a read index, and has no request.
     pub(super) asks_for_read_index: bool,
+    pub(super) role: Role,
     pub(super) traced: Option<TracedRpc>,
     pub(super) deadline: Option<Instant>,
     pub(super) reply: Reply,

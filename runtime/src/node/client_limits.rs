@@ -2,11 +2,14 @@
 //! answers. Each connection has a `Slot`, which keeps the counts.
 //!
 //! An answer above 1 KiB counts against its connection until it is written to the socket, so clients that
-//! stop reading cannot use up the memory.
+//! stop reading cannot use up the memory. A long request counts against the node until it is answered.
 use std::{collections::HashMap, sync::Arc};
 
 use http_body_util::{BodyExt, BodyStream, StreamBody};
-use tokio::sync::Semaphore;
+use hyper::body::Incoming;
+use synod_protocol::flow::Limits;
+use synod_runtime_driver::{Charge, Meter};
+use tokio::time::timeout;
 use tokio_stream::StreamExt;
 use tonic::{
     Code, Status,
@@ -16,6 +19,8 @@ use tonic::{
 use tonic_types::{ErrorDetails, StatusExt};
 
 use super::{
+    calls::CALL_TIMEOUT,
+    listener::MAX_REQUEST_BYTES,
     services::codes::STATUS as GRPC_STATUS,
     slots::{Slot, Unread},
 };
@@ -30,7 +35,7 @@ fn exhausted(reason: &str, why: String) -> Status {
     Status::with_error_details(Code::ResourceExhausted, why, details)
 }
 
-fn too_much_unread() -> Status {
+pub(super) fn too_much_unread() -> Status {
     let why = "the answer is dropped, because too many answers are unread; read those, and repeat the call";
     exhausted("UNREAD_ANSWERS", why.into())
 }
@@ -75,26 +80,74 @@ pub(super) async fn count_until_read(
     Ok(http::Response::from_parts(head, Body::new(StreamBody::new(frames))))
 }
 
-/// Bounds the long answers, those above 64 KiB, between the event loop and `count_until_read`.
-/// One step of a node may answer a thousand reads.
-pub(super) struct LongAnswerBudget(Arc<Semaphore>);
+/// Bounds the long answers between the event loop and `count_until_read`. One step of a node may answer a
+/// thousand reads, and it sends no heartbeat while it copies and encodes them.
+#[derive(Default)]
+pub(super) struct LongAnswerBudget(Meter);
 
 impl LongAnswerBudget {
-    const LONG_ANSWER_BYTES: usize = 64 << 10;
-    const MAX_BYTES: usize = 64 << 20;
+    const MAX_BYTES: usize = 16 << 20;
 
-    pub(super) fn new() -> LongAnswerBudget {
-        LongAnswerBudget(Arc::new(Semaphore::new(LongAnswerBudget::MAX_BYTES)))
+    pub(super) fn room(&self) -> usize {
+        LongAnswerBudget::MAX_BYTES.saturating_sub(self.0.bytes())
     }
 
-    /// Reserves room for a long answer, or refuses it. A spawned task frees the room once the tasks that are
-    /// ready now have run, which is about when the answer reaches `count_until_read`.
-    pub(super) fn admit(&self, bytes: usize) -> Result<(), Status> {
-        if bytes > LongAnswerBudget::LONG_ANSWER_BYTES {
-            let room = self.0.clone().try_acquire_many_owned(bytes.min(LongAnswerBudget::MAX_BYTES) as u32);
-            let room = room.map_err(|_| too_much_unread())?;
-            tokio::spawn(async move { drop(room) });
+    /// Counts an answer that was just given. A spawned task frees its room once the tasks that are ready now
+    /// have run, which is when the answer has reached `count_until_read`.
+    pub(super) fn count(&self, bytes: usize) {
+        if bytes > Limits::SHORT_ANSWER_BYTES {
+            let charge = self.0.charge(bytes);
+            tokio::spawn(async move { drop(charge) });
         }
-        Ok(())
+    }
+}
+
+/// Bounds the long requests that a node holds, from their first bytes to their answers.
+#[derive(Default)]
+pub(super) struct RequestBudget(Meter);
+
+/// Why a request was not received.
+pub(super) enum Unreceived {
+    NoRoom,
+    Broken(Status),
+}
+
+impl RequestBudget {
+    /// So many bytes of each request are not counted. The limit on calls bounds those.
+    const SHORT_BYTES: usize = 16 << 10;
+    const MAX_BYTES: usize = 64 << 20;
+
+    /// Reads a request into memory. Its bytes count until the charges are dropped.
+    pub(super) async fn receive(
+        &self,
+        body: &mut Incoming,
+        charges: &mut Vec<Charge>,
+    ) -> Result<Body, Unreceived> {
+        let mut frames = Vec::new();
+        let mut length = 0;
+        // gRPC refuses a longer request by its prefix, so the rest is not needed.
+        while length <= 2 * MAX_REQUEST_BYTES {
+            // A client that stops in the middle of a request must not keep its room.
+            let next = if charges.is_empty() {
+                Ok(body.frame().await)
+            } else {
+                timeout(CALL_TIMEOUT, body.frame()).await
+            };
+            let next = next
+                .map_err(|_| Unreceived::Broken(Status::unavailable("the request has stopped arriving")))?;
+            let Some(frame) = next else { break };
+            let frame = frame.map_err(|error| Unreceived::Broken(Status::from_error(error.into())))?;
+
+            let bytes = frame.data_ref().map_or(0, Bytes::len);
+            length += bytes;
+            if length > RequestBudget::SHORT_BYTES {
+                if self.0.bytes() >= RequestBudget::MAX_BYTES {
+                    return Err(Unreceived::NoRoom);
+                }
+                charges.push(self.0.charge(bytes));
+            }
+            frames.push(Ok::<_, Status>(frame));
+        }
+        Ok(Body::new(StreamBody::new(tokio_stream::iter(frames))))
     }
 }

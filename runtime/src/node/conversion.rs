@@ -10,30 +10,25 @@ use std::{fs, io, path::Path};
 use synod_runtime_driver::Parts;
 use synod_runtime_log::Log;
 
-use crate::{Error, backup::archive::log_files, warn};
+use crate::{Error, backup::archive::log_files};
 
 const OLD_FILES_FOLDER: &str = "before-names";
 
-/// Backs up the log, and replaces it by a snapshot of `encoded_state`. Returns the length of the snapshot, or
-/// `None` if it could not be encoded or written.
-pub(super) fn convert(
-    log: &mut Log,
-    data_folder: &Path,
-    mut encoded_state: Parts,
-) -> Result<Option<u64>, Error> {
+/// Backs up the log, and replaces it by a snapshot of `encoded_state`. Returns the length of the snapshot.
+pub(super) fn convert(log: &mut Log, data_folder: &Path, mut encoded_state: Parts) -> Result<u64, Error> {
     let backup_folder = data_folder.join(OLD_FILES_FOLDER);
     back_up_log_files(data_folder, &backup_folder).map_err(Error::file(&backup_folder))?;
-    let written = log.begin_snapshot()?.write_in_parts(&mut encoded_state);
-    match &written {
-        Ok(_) => tracing::info!(
-            "the log is converted, and now identifies fields and variants by name. {} has the old files; delete it when the data is right",
-            backup_folder.display()
-        ),
-        Err(error) => warn(&format!(
-            "the log is not converted, and still identifies fields and variants by position, so reorder none: {error}"
-        )),
-    }
-    Ok(written.ok())
+    // A node that went on would let the next version of the program reorder the types, and misread its log.
+    let bytes = log.begin_snapshot()?.write_in_parts(&mut encoded_state).map_err(|error| {
+        Error::Machine(format!(
+            "the log cannot be converted, and is left as it was: {error}. Repair that, and start the node with the same types"
+        ))
+    })?;
+    tracing::info!(
+        "the log is converted, and now identifies fields and variants by name. {} has the old files; delete it when the data is right",
+        backup_folder.display()
+    );
+    Ok(bytes)
 }
 
 /// Copies the files, unless an earlier boot has done so. The folder is renamed last, so a crash cannot leave

@@ -22,7 +22,7 @@ use tonic::Status;
 use super::{
     NodeInfo,
     calls::{Calls, QueuedCall},
-    client_limits::LongAnswerBudget,
+    client_limits::{LongAnswerBudget, too_much_unread},
     disk::{self, Disk},
     hand_over::HandOver,
     inbound::InboundMessage,
@@ -41,11 +41,12 @@ mod client_calls;
 
 /// The loop wakes at least this often, to send spans and to end calls that took too long.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
-/// The node handles up to this many inputs from each queue before its outputs are sent.
+/// The node handles up to this many inputs and bytes from each queue before its outputs are sent.
 const MAX_BATCH: usize = 256;
-/// A node accepts no input while this many outputs or bytes wait for an fsync.
-const MAX_WAITING_OUTPUTS: usize = 1 << 16;
-const MAX_UNSYNCED_BYTES: u64 = 64 << 20;
+const MAX_BATCH_BYTES: usize = 4 << 20;
+/// A node accepts no input while this many bytes of records wait for an fsync, or while its other queues hold
+/// as many.
+const MAX_QUEUED_BYTES: usize = 64 << 20;
 /// The time that open calls get to finish during a shutdown.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// A disk hangs when a write has waited for this many checks. Elapsed time would wrongly blame the disk after
@@ -104,13 +105,22 @@ impl Wire for Outputs {
             }
         };
 
-        if let Answer::Done(json) = &answer
-            && let Err(refusal) = self.long_answers.admit(json.len())
-        {
-            self.calls.fail(caller, refusal, Instant::now());
-            return false;
+        let bytes = if let Answer::Done(json) = &answer { json.len() } else { 0 };
+        let is_awaited = self.calls.answer(caller, answer, Instant::now());
+        self.long_answers.count(bytes);
+        is_awaited
+    }
+
+    fn answer_room(&self) -> usize {
+        self.long_answers.room()
+    }
+
+    fn refuse_for_lack_of_room(&mut self, caller: Caller) {
+        if self.host.as_ref().is_some_and(|host| host.has_result(caller)) {
+            self.answer(caller, Answer::Elsewhere(None));
+        } else {
+            self.calls.fail(caller, too_much_unread(), Instant::now());
         }
-        self.calls.answer(caller, answer, Instant::now())
     }
 
     fn is_connected(&self, peer: NodeId) -> bool {
@@ -145,6 +155,8 @@ pub(super) struct EventLoop {
     shutdown_deadline: Option<Instant>,
     /// The algorithm's account of its leader, voters and store size, as of the last periodic check.
     last_report: Report,
+    /// Calls of this many bytes certainly fit into `store_limit`. It is 0 after each periodic check.
+    store_room: u64,
     /// For how many periodic checks the log and the peer table's file have each waited for the disk.
     log_stalled_checks: u32,
     peer_table_stalled_checks: u32,
@@ -180,6 +192,7 @@ impl EventLoop {
             queued_calls: 0,
             shutdown_deadline: None,
             last_report: Report::new(),
+            store_room: 0,
             log_stalled_checks: 0,
             peer_table_stalled_checks: 0,
             pause_reason: None,
@@ -249,14 +262,8 @@ impl EventLoop {
             self.queued_calls = inputs.clients.len();
 
             if accepts_input {
-                for _ in 0..MAX_BATCH {
-                    let Ok(message) = inputs.peers.try_recv() else { break };
-                    self.deliver_message(message);
-                }
-                for _ in 0..MAX_BATCH {
-                    let Ok(call) = inputs.clients.try_recv() else { break };
-                    self.deliver_call(call);
-                }
+                self.deliver_batch(&mut inputs.peers, |it| it.parcel.payload.len(), Self::deliver_message);
+                self.deliver_batch(&mut inputs.clients, |it| it.request.len(), Self::deliver_call);
             }
         }
 
@@ -276,6 +283,23 @@ impl EventLoop {
         self.peer_table.save().await;
         tracing::info!("{} has shut down", self.info.id);
         Ok(())
+    }
+
+    fn deliver_batch<T>(
+        &mut self,
+        queue: &mut mpsc::Receiver<T>,
+        length: fn(&T) -> usize,
+        deliver: fn(&mut Self, T),
+    ) {
+        let mut bytes = 0;
+        for _ in 0..MAX_BATCH {
+            let Ok(input) = queue.try_recv() else { return };
+            bytes += length(&input);
+            deliver(self, input);
+            if bytes >= MAX_BATCH_BYTES || self.machine.held_bytes() >= MAX_QUEUED_BYTES {
+                return;
+            }
+        }
     }
 
     fn count_disk_stalls(&mut self) {
@@ -311,6 +335,7 @@ impl EventLoop {
         }
         self.peer_table.set_report(report.clone());
         self.last_report = report;
+        self.store_room = 0;
         if let Err(error) = self.outputs.peers.links.update() {
             warn(&error.to_string());
         }
@@ -366,22 +391,21 @@ impl EventLoop {
             tracing::info!("{line}");
         }
 
-        self.outputs.peers.publish_health(
-            &self.readiness,
-            self.pause_reason.is_some(),
-            self.last_report.store_bytes.unwrap_or(0),
-        );
+        self.outputs.peers.publish_health(&self.readiness, self.pause_reason.is_some());
     }
 
     pub(super) fn now(&self) -> Time {
         Time::ZERO.after(self.info.clock.booted.elapsed())
     }
 
-    /// Applies backpressure: the loop leaves inputs in their queues while too much waits for an fsync.
+    /// Applies backpressure: the loop leaves inputs in their queues while too much waits for an fsync, or
+    /// for another thread.
     fn accepts_input(&self) -> bool {
+        let for_handle = self.info.host.as_ref().map_or(0, |host| host.queued_for_handle.bytes());
+        let has_room = self.machine.held_bytes() + for_handle < MAX_QUEUED_BYTES
+            && self.disk.unsynced_bytes < MAX_QUEUED_BYTES as u64;
         // A paused node drops its inputs.
-        self.pause_reason.is_some()
-            || self.machine.waiting() < MAX_WAITING_OUTPUTS && self.disk.unsynced_bytes < MAX_UNSYNCED_BYTES
+        has_room || self.pause_reason.is_some()
     }
 
     /// Passes the new records to the disk. It also begins a snapshot and reserves session numbers when those

@@ -25,6 +25,7 @@ use super::{
     outbound::{self, Link, Links},
     peer_table::{PeerHandshake, PeerTable},
     profile::DiskProfile,
+    reload::LiveConfig,
     start::profile_in,
 };
 use crate::{
@@ -40,8 +41,8 @@ pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
 /// The value of this key is the address at which the peer can be reached.
 pub(super) const ADDRESS: &str = "synod-address";
-/// The value of this key is the size of the peer's key-value store.
-pub(super) const STORE_BYTES: &str = "synod-store-bytes";
+/// A peer sets this key if it takes signs of life on the response stream. One of 0.1.3 would reconnect.
+pub(super) const SIGNS_OF_LIFE: &str = "synod-signs-of-life";
 /// A peer sets this key while it handles no messages, so that the others do not count it as reachable.
 pub(super) const PAUSED: &str = "synod-paused";
 /// A node of a chain sets this key while it knows of two neighbours that do not reach each other.
@@ -59,13 +60,13 @@ pub(super) struct InboundMessage {
 
 pub(super) struct Stream {
     pub(super) hello: Hello,
-    /// The response stream, which carries only the error that ends the call.
-    error_sender: mpsc::Sender<Result<Nothing, Status>>,
+    /// The response stream carries signs of life, and the error that ends the call. It has room for one of each.
+    responses: mpsc::Sender<Result<Nothing, Status>>,
 }
 
 impl Stream {
     pub(super) fn refuse(&self, why: Status) {
-        let _ = self.error_sender.try_send(Err(why));
+        let _ = self.responses.try_send(Err(why));
     }
 }
 
@@ -226,8 +227,8 @@ impl Peer for Service {
         request: Request<Streaming<Envelope>>,
     ) -> Result<Response<Self::DeliverStream>, Status> {
         let (request, envelopes) = split(request);
-        let remote =
-            request.extensions().get::<Remote>().map(|remote| remote.ip.to_string()).unwrap_or_default();
+        let connection = request.extensions().get::<Remote>().expect("the router attaches it").clone();
+        let remote = connection.ip.to_string();
         let log_refusal =
             |status: &Status| warn(&format!("a stream from {remote} is refused: {}", status.message()));
         let reported_records = 0;
@@ -249,14 +250,14 @@ impl Peer for Service {
             // The peer is up, so the outbound link ends its backoff and reconnects.
             link.wake();
         }
-        if let Some(remote) = request.extensions().get::<Remote>() {
-            // The connection now counts as that of a peer, and not of a client.
-            remote.slot.claim_for_peer();
-        }
+        // The connection now counts as that of a peer, and not of a client.
+        connection.slot.claim_for_peer();
 
         let span = debug_span!("inbound", peer = %NodeId(hello.from), address = remote);
-        let (error_sender, error_receiver) = mpsc::channel(1);
-        let stream = Arc::new(Stream { hello, error_sender });
+        let (responses, response_stream) = mpsc::channel(2);
+        let stream = Arc::new(Stream { hello, responses });
+        let wants_signs_of_life = request.metadata().contains_key(SIGNS_OF_LIFE);
+        let live_config = self.info.live_config.clone();
         let to_node = self.to_node.clone();
         let link = if is_probe { None } else { self.links.get(NodeId(handshake.hello.from)) };
         if let Some(link) = &link {
@@ -265,13 +266,33 @@ impl Peer for Service {
         tokio::spawn(async move {
             tokio::select! {
                 Err(why) = read_envelopes(envelopes, &stream, &to_node).instrument(span) => stream.refuse(why),
-                () = stream.error_sender.closed() => {}
+                Err(why) = watch_connection(&connection, &stream, wants_signs_of_life, &live_config) => stream.refuse(why),
+                () = stream.responses.closed() => {}
             }
             if let Some(link) = link {
                 link.note_inbound_closed();
             }
         });
-        Ok(self.response_with_profile(&handshake, ReceiverStream::new(error_receiver)))
+        Ok(self.response_with_profile(&handshake, ReceiverStream::new(response_stream)))
+    }
+}
+
+/// Tells the peer that its bytes keep arriving, because on a slow link its pings wait behind a long message.
+/// Ends when the peer's certificate is revoked.
+async fn watch_connection(
+    connection: &Remote,
+    stream: &Stream,
+    wants_signs_of_life: bool,
+    live_config: &LiveConfig,
+) -> Result<(), Status> {
+    loop {
+        tokio::time::sleep(tls::PING_TIMEOUT / 4).await;
+        connection.check_not_revoked(live_config)?;
+
+        let is_last_one_sent = stream.responses.capacity() == stream.responses.max_capacity();
+        if wants_signs_of_life && connection.has_sent.swap(false, Relaxed) && is_last_one_sent {
+            let _ = stream.responses.try_send(Ok(Nothing {}));
+        }
     }
 }
 

@@ -6,7 +6,10 @@ use std::{
     io,
     net::IpAddr,
     pin::{Pin, pin},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
     task::{Context, Poll},
     time::Duration,
 };
@@ -20,11 +23,14 @@ use tokio::{
     time::{sleep, timeout},
 };
 use tokio_rustls::rustls::{self, pki_types::CertificateDer};
+use tonic::Status;
 use tracing::{Instrument, debug_span};
 
 use super::{
     event_loop::Control,
     health, inbound,
+    reload::LiveConfig,
+    roles::Role,
     router::Router,
     services::Services,
     shedder::Shedder,
@@ -77,12 +83,14 @@ pub(super) fn serve(
     let live_config = clients.info.live_config.clone();
     let router = Arc::new(Router::new(peers, clients, shedder, is_ready)?);
     let (connections, mut incoming) = mpsc::channel(16);
-    tokio::spawn(accept(listener, slots, move || live_config.get().tls.clone(), connections));
+    let current = live_config.clone();
+    tokio::spawn(accept(listener, slots, move || current.get().tls.clone(), connections));
     let (accepting, stopped) = watch::channel(());
     tokio::spawn(async move {
-        while let Some(connection) = incoming.recv().await
+        while let Some(mut connection) = incoming.recv().await
             && stopped.has_changed().is_ok()
         {
+            connection.remote.role = Role::of_connection(&connection.remote, &live_config.get().config);
             tokio::spawn(serve_connection(connection, router.clone(), stopped.clone()));
         }
     });
@@ -221,7 +229,7 @@ async fn tls_handshake(
             (Box::pin(socket), certificate.map(Arc::new))
         }
     };
-    Ok((socket, Remote { ip, certificate, slot }))
+    Ok((socket, Remote { ip, certificate, role: Role::Client, slot, has_sent: Arc::default() }))
 }
 
 /// The other end of a connection. Its certificate has been verified against the cluster's authority.
@@ -229,7 +237,23 @@ async fn tls_handshake(
 pub(super) struct Remote {
     pub(super) ip: IpAddr,
     pub(super) certificate: Option<Arc<CertificateDer<'static>>>,
+    pub(super) role: Role,
     pub(super) slot: Arc<Slot>,
+    /// Set whenever bytes arrive.
+    pub(super) has_sent: Arc<AtomicBool>,
+}
+
+impl Remote {
+    /// A revocation also holds for a connection that is open, so each call is checked.
+    pub(super) fn check_not_revoked(&self, live_config: &LiveConfig) -> Result<(), Status> {
+        if let Some(certificate) = &self.certificate
+            && let Some(tls) = &live_config.get().tls
+            && tls.revoked.contains(certificate)
+        {
+            return Err(Status::permission_denied("the certificate is revoked; `synod certs` makes another"));
+        }
+        Ok(())
+    }
 }
 
 trait Socket: AsyncRead + AsyncWrite + Send {}
@@ -258,7 +282,11 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.socket(context)?.poll_read(context, buffer)
+        let polled = self.socket(context)?.poll_read(context, buffer);
+        if polled.is_ready() {
+            self.remote.has_sent.store(true, Relaxed);
+        }
+        polled
     }
 }
 

@@ -25,7 +25,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 use tonic::{
-    Code, Status,
+    Code, Status, Streaming,
     metadata::{MetadataMap, MetadataValue},
     transport::{Channel, Endpoint},
 };
@@ -35,7 +35,7 @@ use super::{
     NodeInfo,
     clock::{CLOCK, Clock},
     event_loop::Control,
-    inbound::{BROKEN_LINK, MAX_ENVELOPE_BYTES, PAUSED, STORE_BYTES},
+    inbound::{BROKEN_LINK, MAX_ENVELOPE_BYTES, PAUSED},
     profile::{DiskProfile, IS_TOO_OLD},
     readiness::{BrokenLink, HeardPeer, ReachablePeer, Readiness},
     reload::LiveConfig,
@@ -44,8 +44,8 @@ use super::{
 use crate::{
     Error,
     error::reason,
-    proto::{Envelope, Standing, Synced, peer_client::PeerClient, progress_client::ProgressClient},
-    tls::PING_TIMEOUT,
+    proto::{Envelope, Nothing, Standing, Synced, peer_client::PeerClient, progress_client::ProgressClient},
+    tls::{self, PING_TIMEOUT},
     warn,
 };
 
@@ -120,9 +120,6 @@ struct LinkState {
     /// The last attempt to connect has found another cluster with the same name.
     is_other_cluster: bool,
     is_peer_paused: bool,
-    /// The size of this node's key-value store.
-    store_bytes: u64,
-    peer_store_bytes: u64,
     /// The peer's clock offset in seconds at the last comparison. It is positive if the peer is ahead.
     clock_offset: Option<f64>,
 }
@@ -150,15 +147,13 @@ impl Link {
     }
 
     /// Stores what the peer has reported about itself. Keys of the gRPC metadata say whether it has stopped
-    /// taking steps, whether it lacks a neighbour, and how large its key-value store is.
+    /// taking steps, and whether it lacks a neighbour.
     pub(super) fn note_peer_report(&self, standing: Standing, metadata: &MetadataMap) {
         let state = &mut *self.state();
         state.peer_standing = standing;
         state.is_peer_paused = metadata.contains_key(PAUSED);
         state.peer_broken_link =
             metadata.get(BROKEN_LINK).map(|it| if it == "own" { BrokenLink::Own } else { BrokenLink::Heard });
-        state.peer_store_bytes =
-            metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
     }
 
     pub(super) fn note_inbound_opened(&self) {
@@ -258,13 +253,12 @@ impl Peers {
         }
     }
 
-    pub(super) fn publish_health(&self, readiness: &Readiness, is_paused: bool, store_bytes: u64) {
+    pub(super) fn publish_health(&self, readiness: &Readiness, is_paused: bool) {
         for (_, link) in self.all() {
             let state = &mut *link.state();
             state.own_standing = readiness.standing;
             state.broken_link = readiness.broken_link;
             state.is_paused = is_paused;
-            state.store_bytes = store_bytes;
         }
     }
 
@@ -298,11 +292,6 @@ impl Peers {
     /// Returns the peers at whose addresses another cluster answers.
     pub(super) fn peers_of_other_cluster(&self) -> Vec<NodeId> {
         self.all().filter(|(_, link)| link.state().is_other_cluster).map(|(id, _)| id).collect()
-    }
-
-    pub(super) fn largest_store(&self) -> u64 {
-        let up = self.all().filter(|(_, link)| link.is_up.load(Relaxed));
-        up.map(|(_, link)| link.state().peer_store_bytes).max().unwrap_or(0)
     }
 
     pub(super) fn clock_offsets(&self) -> Vec<(NodeId, Option<f64>)> {
@@ -389,6 +378,7 @@ async fn keep_open(
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(u64::from(greeting.hello.from) << 32 | u64::from(peer.0));
     for attempt in 0_u64.. {
         let began = Instant::now();
+        let revoked = live_config.get().revoked();
         endpoint = latest_endpoint(&live_config, &greeting).unwrap_or(endpoint);
         let address = address(&endpoint);
         let span = debug_span!("outbound", %peer, address, attempt);
@@ -397,6 +387,7 @@ async fn keep_open(
             () = link.redial.notified() => None,
             status = run_stream(&link, &endpoint, &greeting).instrument(span) => Some(status),
             () = wait_for_new_address(live_config.clone(), &endpoint, &greeting) => None,
+            () = live_config.clone().revocations_changed(revoked) => None,
         };
         link.go_down();
         let Some(status) = status else { continue };
@@ -463,7 +454,8 @@ async fn wait_for_new_address(mut live_config: LiveConfig, old: &Endpoint, greet
 /// Opens a stream, and returns why it ended.
 async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> Status {
     let open = async {
-        let channel = endpoint.connect().await.map_err(|error| Status::from_error(error.into()))?;
+        let channel =
+            tls::connect_to_peer(endpoint).await.map_err(|error| Status::from_error(error.into()))?;
         let (admit, admission) = oneshot::channel();
         let stream_number = link.stream_number.load(Relaxed);
         let envelopes = Envelopes { link: link.clone(), stream_number, admission: Some(admission) };
@@ -477,23 +469,32 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
         Ok((answers.into_inner(), channel))
     };
 
-    let (mut answers, channel) =
-        match timeout(2 * PING_TIMEOUT, open.instrument(debug_span!("connect"))).await {
-            Ok(Ok(opened)) => opened,
-            Ok(Err(status)) => return status,
-            Err(_) => return Status::unavailable("it does not answer"),
-        };
+    let (answers, channel) = match timeout(2 * PING_TIMEOUT, open.instrument(debug_span!("connect"))).await {
+        Ok(Ok(opened)) => opened,
+        Ok(Err(status)) => return status,
+        Err(_) => return Status::unavailable("it does not answer"),
+    };
 
     link.is_up.store(true, Relaxed);
     link.state().is_other_cluster = false;
     link.state().has_failed = false;
     tracing::info!("n{} is reached", greeting.hello.to);
 
-    let end = tokio::select! {
-        end = answers.message() => end,
-        Err(refusal) = report_progress(link, channel, greeting) => Err(refusal),
-    };
-    end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
+    tokio::select! {
+        end = end_of(answers) => end,
+        Err(refusal) = report_progress(link, channel, greeting) => refusal,
+    }
+}
+
+/// Skips the peer's signs of life, and returns why its stream has ended.
+async fn end_of(mut answers: Streaming<Nothing>) -> Status {
+    loop {
+        match answers.message().await {
+            Ok(Some(Nothing {})) => {}
+            Ok(None) => return Status::unavailable("it has ended the stream"),
+            Err(status) => return status,
+        }
+    }
 }
 
 /// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails.
@@ -504,17 +505,16 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
     let mut sent_digests = None;
     let mut clocks_compared_at = Instant::now();
     loop {
-        let LinkState { own_standing, is_paused, broken_link, store_bytes, .. } = *link.state();
+        let LinkState { own_standing, is_paused, broken_link, .. } = *link.state();
         let progress = Synced { records: link.synced.load(Relaxed), standing: Some(own_standing) };
         let digests = link.host.as_ref().and_then(|host| host.digests().to_metadata());
-        let news = (progress, is_paused, broken_link, store_bytes);
+        let news = (progress, is_paused, broken_link);
         if last_sent.replace(news) != Some(news)
             || digests != sent_digests
             || clocks_compared_at.elapsed() > link.clock.interval()
         {
             let mut request = greeting.request(progress);
             let before = link.clock.read();
-            request.metadata_mut().insert(STORE_BYTES, store_bytes.into());
             if is_paused {
                 request.metadata_mut().insert(PAUSED, MetadataValue::from_static("true"));
             }

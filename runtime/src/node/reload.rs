@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use super::addresses::Addresses;
 use crate::{
     Config, Error,
-    tls::{Tls, Validity},
+    tls::{Revoked, Tls, Validity},
     warn,
 };
 
@@ -36,6 +36,12 @@ pub(crate) struct CurrentConfig {
     /// Whether the file on disk is unusable, so that the node keeps its earlier contents.
     pub(crate) ignores_config: bool,
     pub(crate) ignores_certificates: bool,
+}
+
+impl CurrentConfig {
+    pub(crate) fn revoked(&self) -> Option<Revoked> {
+        self.tls.as_ref().map(|tls| tls.revoked.clone())
+    }
 }
 
 /// A cheap handle to the current addresses and certificates.
@@ -85,6 +91,13 @@ impl LiveConfig {
         update(&self.sender, |current| edit(&mut current.addresses));
     }
 
+    /// Returns when other certificates are revoked than these. A connection must then check its peer again.
+    pub(super) async fn revocations_changed(mut self, known: Option<Revoked>) {
+        while self.get().revoked() == known {
+            self.changed().await;
+        }
+    }
+
     pub(super) async fn changed(&mut self) {
         if self.receiver.changed().await.is_err() {
             std::future::pending::<()>().await;
@@ -92,14 +105,15 @@ impl LiveConfig {
     }
 }
 
-/// Applies an edit, and merges the addresses into `config` again. Receivers are woken only if `config` has
-/// changed.
+/// Applies an edit, and merges the addresses into `config` again. Receivers are woken only if `config` or
+/// the revoked certificates have changed.
 fn update(sender: &watch::Sender<Arc<CurrentConfig>>, edit: impl FnOnce(&mut CurrentConfig)) {
     sender.send_if_modified(|current| {
         let current = Arc::make_mut(current);
+        let revoked = current.revoked();
         edit(current);
         let merged = current.addresses.merged();
-        std::mem::replace(&mut current.config, merged) != current.config
+        std::mem::replace(&mut current.config, merged) != current.config || revoked != current.revoked()
     });
 }
 

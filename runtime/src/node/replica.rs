@@ -16,6 +16,7 @@ use synod_protocol::{
     Caller, NodeId,
     host::{AnyValue, CallId, Host, MachineFunctions},
 };
+use synod_runtime_driver::Meter;
 use synod_runtime_driver::ReplicaMachine;
 use tonic::Status;
 
@@ -41,6 +42,8 @@ pub(super) struct ReplicaHost {
     functions: MachineFunctions,
     state: Mutex<HostState>,
     digests: Mutex<Digests>,
+    /// Counts the commands that the copy behind a `ReplicaHandle` has yet to apply.
+    pub(super) queued_for_handle: Meter,
 }
 
 struct HostState {
@@ -62,15 +65,22 @@ impl ReplicaHost {
         functions: MachineFunctions,
         updates: Option<mpsc::Sender<Update>>,
     ) -> Arc<ReplicaHost> {
+        let queued_for_handle = Meter::default();
         let state = HostState {
             results: HashMap::new(),
             job: None,
             sampler: Sampler::new(functions),
-            publisher: updates.map(|updates| Publisher::new(functions, updates)),
+            publisher: updates.map(|updates| Publisher::new(functions, updates, queued_for_handle.clone())),
             sessions: Vec::new(),
             sessions_listed_at: Instant::now(),
         };
-        Arc::new(ReplicaHost { id, functions, state: state.into(), digests: Digests::new(id).into() })
+        Arc::new(ReplicaHost {
+            id,
+            functions,
+            state: state.into(),
+            digests: Digests::new(id).into(),
+            queued_for_handle,
+        })
     }
 
     fn state(&self) -> MutexGuard<'_, HostState> {
@@ -83,6 +93,11 @@ impl ReplicaHost {
 
     pub(super) fn expect_read_index(&self, caller: Caller) {
         self.state().results.insert(caller, None);
+    }
+
+    /// Returns whether the host has a result for this call.
+    pub(super) fn has_result(&self, caller: Caller) -> bool {
+        matches!(self.state().results.get(&caller), Some(Some(_)))
     }
 
     /// Returns what replaces the algorithm's answer to this call, if anything does.

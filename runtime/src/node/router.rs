@@ -6,6 +6,9 @@
 //! | `Admin` | yes | yes, so that an operator can reach a node whose slots are all taken | no |
 //! | `Backup` | in the service | no | no |
 //! | those of peers, health and reflection | no | yes | no |
+//!
+//! No service takes a revoked certificate. `Backup`, and the methods of `Admin` that change something, need an
+//! operator's.
 use std::{
     convert::Infallible,
     sync::{Arc, atomic::Ordering::Relaxed},
@@ -14,18 +17,16 @@ use std::{
 use http_body_util::{BodyExt, Limited};
 use hyper::{Request, Response, body::Incoming, header::HeaderName};
 use tokio::sync::watch;
-use tonic::{
-    Status,
-    body::Body,
-    codegen::{BoxFuture, Service},
-    service::Routes,
-};
+use tonic::{Status, body::Body, codegen::Service, service::Routes};
 
 use super::{
-    backups, client_limits,
+    backups,
+    calls::overloaded,
+    client_limits::{self, RequestBudget, Unreceived},
     health::{self, HealthServer},
     inbound,
     listener::{MAX_REQUEST_BYTES, Remote},
+    roles::Role,
     services::{Services, codes},
     shedder::Shedder,
 };
@@ -73,6 +74,12 @@ impl Route {
     fn is_client_load(self) -> bool {
         matches!(self, Route::Kv | Route::Call)
     }
+
+    /// A client finds the cluster's members and its leader through `Admin`.
+    fn is_for_operators(self, path: &str) -> bool {
+        let only_asks = ["/Status", "/Describe", "/ListMembers"].iter().any(|method| path.ends_with(method));
+        self == Route::Backup || self == Route::Admin && !only_asks
+    }
 }
 
 pub(super) struct Router {
@@ -80,6 +87,7 @@ pub(super) struct Router {
     client_services: Services,
     /// Refuses calls while the node is overloaded.
     shedder: Arc<Shedder>,
+    requests: RequestBudget,
     /// `kv` and `calls` get nearly all requests, so they bypass tonic's `Routes`, which allocates several
     /// times for each.
     kv: KvServer<Services>,
@@ -115,7 +123,7 @@ impl Router {
 
         let kv = KvServer::new(client_services.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
         let calls = CallsServer::new(client_services.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
-        Ok(Router { client_services, shedder, kv, calls, others })
+        Ok(Router { client_services, shedder, requests: RequestBudget::default(), kv, calls, others })
     }
 
     /// Serves or refuses one request, and responds by the client's deadline.
@@ -130,21 +138,22 @@ impl Router {
         let mut open_rpc = rpc_log.and_then(|log| log.begin(request.uri().path(), request.headers()));
         let deadline = codes::Deadline::of(request.headers());
 
-        let service_response = match self.refusal(route, &remote, &request) {
-            Some(refusal) => Box::pin(drain_then_refuse(request.into_body(), refusal)),
-            None => {
-                if let Some(deadline) = deadline {
-                    request.extensions_mut().insert(deadline);
-                }
-                if let Some(open_rpc) = &open_rpc {
-                    request.extensions_mut().insert(open_rpc.traced);
-                }
-                self.dispatch(route, &remote, request)
-            }
-        };
+        if let Some(deadline) = deadline {
+            request.extensions_mut().insert(deadline);
+        }
+        if let Some(open_rpc) = &open_rpc {
+            request.extensions_mut().insert(open_rpc.traced);
+        }
+        // Only `Calls/Call` can carry an operator's request in a client's service.
+        if route == Route::Call && remote.role == Role::Client {
+            request.extensions_mut().insert(Role::Client);
+        }
 
         let answer = async {
-            let Ok(response) = service_response.await;
+            if let Some(refusal) = self.refusal(route, &remote, &request) {
+                return drain_then_refuse(request.into_body(), refusal).await;
+            }
+            let response = self.dispatch(route, &remote, request).await;
             if route == Route::Other {
                 return response;
             }
@@ -167,16 +176,22 @@ impl Router {
 
     /// Returns the error response for a call that fails one of the checks of its route.
     fn refusal(&self, route: Route, remote: &Remote, request: &Request<Incoming>) -> Option<Response<Body>> {
+        let Services { info, call_queue, .. } = &self.client_services;
+        if let Err(refusal) = remote.check_not_revoked(&info.live_config) {
+            return Some(refusal.into_http());
+        }
         if route == Route::Other {
             return None;
         }
-        let Services { info, call_queue, .. } = &self.client_services;
         if route != Route::Backup
             && let Some(expected_cluster) = request.headers().get(const { HeaderName::from_static(CLUSTER) })
             && *expected_cluster != info.config.name
         {
             let why = other_cluster(&info.config.name, expected_cluster.to_str().unwrap_or_default());
             return Some(Status::permission_denied(why).into_http());
+        }
+        if remote.role == Role::Client && route.is_for_operators(request.uri().path()) {
+            return Some(Role::refusal().into_http());
         }
         if !remote.slot.claim_for_client() && route != Route::Admin {
             return Some(client_limits::too_many_connections(&remote.slot).into_http());
@@ -191,27 +206,43 @@ impl Router {
     }
 
     /// Generated services and `Routes` are always ready, so they need no `poll_ready`.
-    fn dispatch(
+    async fn dispatch(
         &self,
         route: Route,
         remote: &Remote,
         mut request: Request<Incoming>,
-    ) -> BoxFuture<Response<Body>, Infallible> {
-        match route {
-            Route::Kv => self.kv.clone().call(request),
-            Route::Call | Route::Open => self.calls.clone().call(request),
-            Route::Admin | Route::Backup | Route::Other => {
-                request.extensions_mut().insert(remote.clone());
-                Box::pin(self.others.clone().call(request))
-            }
+    ) -> Response<Body> {
+        if matches!(route, Route::Admin | Route::Backup | Route::Other) {
+            request.extensions_mut().insert(remote.clone());
+            let Ok(response) = self.others.clone().call(request).await;
+            return response;
         }
+
+        let (head, mut body) = request.into_parts();
+        let mut charges = Vec::new();
+        let request = match self.requests.receive(&mut body, &mut charges).await {
+            Ok(whole) => Request::from_parts(head, whole),
+            Err(Unreceived::Broken(status)) => return status.into_http(),
+            Err(Unreceived::NoRoom) => {
+                drop(charges);
+                let info = &self.client_services.info;
+                info.queue_overflows.fetch_add(1, Relaxed);
+                let refusal = overloaded(info.id, "it holds too many long requests", None);
+                return drain_then_refuse(body, refusal.into_http()).await;
+            }
+        };
+
+        let call =
+            if route == Route::Kv { self.kv.clone().call(request) } else { self.calls.clone().call(request) };
+        let Ok(response) = call.await;
+        response
     }
 }
 
 /// Discards the request before it is refused. h2 counts the short frames that arrive after their call has
 /// ended, and closes the connection after about 2,000 of them, with all its open calls.
-async fn drain_then_refuse(request: Incoming, refusal: Response<Body>) -> Result<Response<Body>, Infallible> {
+async fn drain_then_refuse(request: Incoming, refusal: Response<Body>) -> Response<Body> {
     let mut request = Limited::new(request, MAX_REQUEST_BYTES);
     while let Some(Ok(_)) = request.frame().await {}
-    Ok(refusal)
+    refusal
 }

@@ -25,6 +25,7 @@ use super::{
     event_loop::Control,
     outbound::Links,
     peer_table::PeerTable,
+    roles::Role,
     traced_rpc::TracedRpc,
 };
 use crate::{
@@ -145,6 +146,8 @@ impl Services {
         let is_typed = self.has_user_types() && rpc.metadata().contains_key(TYPED_CLIENT);
         let asks_for_read_index = rpc.metadata().contains_key(READ_INDEX);
 
+        let role = Role::of_call(rpc.extensions());
+
         let (reply, answer) = oneshot::channel();
         let queue_error = |error| match error {
             TrySendError::Closed(_) => shut_down_error(),
@@ -154,7 +157,16 @@ impl Services {
             }
         };
         self.call_queue
-            .try_send(QueuedCall { session, request, is_typed, asks_for_read_index, traced, deadline, reply })
+            .try_send(QueuedCall {
+                session,
+                request,
+                is_typed,
+                asks_for_read_index,
+                role,
+                traced,
+                deadline,
+                reply,
+            })
             .map_err(queue_error)?;
 
         match answer.await.map_err(|_| shut_down_error())?? {
@@ -253,7 +265,7 @@ impl Services {
             request.get_mut().set_session(session);
             self.continue_trace(&mut request, leader.id).await;
             // The box keeps the state of this rare path out of the future of every call.
-            match Box::pin(self.shared.forwarder.forward(config, leader.id, path, request)).await {
+            match Box::pin(self.shared.forwarder.forward(&current, leader.id, path, request)).await {
                 // This node's algorithm has seen the call, so the leader's promise that nothing took effect
                 // does not carry over.
                 Ok(Err(status)) if Reason::of(&status) == Some(Reason::Overloaded) => {
@@ -473,12 +485,14 @@ impl Calls for Services {
             && !is_typed
             && let Some(edit) = Edit::of_call(json)?
         {
+            Role::require_operator(request.extensions())?;
             let answer = Box::pin(self.change_members(&request, edit)).await;
             return self.respond_or_forward(answer.map(response), path, request).await;
         }
         if self.info.members.reconfigures()
             && let Some(change) = Reconfiguration::of_call(json)?
         {
+            Role::require_operator(request.extensions())?;
             let answer = Box::pin(self.reconfigure(&request, change)).await;
             return self.respond_or_forward(answer.map(response), path, request).await;
         }

@@ -161,10 +161,10 @@ fn a_transfer_ends_when_its_receiver_restarts_or_falls_silent() {
 
     sender.send_text(LONG_BYTES);
     sender.await_parcel(Time::ZERO);
-    // The sender gives up after ten seconds without an acknowledgement.
+    // The sender gives up after a minute without an acknowledgement.
     let after = |seconds| Time::ZERO.after(Duration::from_secs(seconds));
-    assert!(sender.is_transferring(after(9)));
-    assert!(!sender.is_transferring(after(10)));
+    assert!(sender.is_transferring(after(59)));
+    assert!(!sender.is_transferring(after(60)));
 }
 
 #[test]
@@ -200,5 +200,31 @@ fn a_transfer_resumes_after_lost_fragments_and_ends_if_all_were_lost() {
         let lengths = receiver.machine.status().view;
         let copies = lengths.as_array().expect("a list").iter().filter(|it| **it == ANNOUNCED_BYTES).count();
         assert_eq!(copies, usize::from(arrives), "{lost:?}");
+    }
+}
+
+#[test]
+fn a_transfer_resumes_again_if_the_same_fragments_are_lost_twice() {
+    let after = |seconds| Time::ZERO.after(Duration::from_secs(seconds));
+    let mut sender = TestNode::new(SENDER, FIRST_BOOT);
+    let mut receiver = TestNode::new(RECEIVER, FIRST_BOOT);
+    sender.send_text(ANNOUNCED_BYTES);
+    sender.outbox.parcels.truncate(40);
+    sender.deliver_to(&mut receiver);
+    receiver.deliver_to(&mut sender);
+
+    for second in [2, 4] {
+        // Only the probe arrives, and the receiver reports the gap.
+        sender.outbox.parcels.clear();
+        assert!(sender.is_transferring(after(second)));
+        sender.deliver_to(&mut receiver);
+        receiver.machine.tick(after(second), &mut receiver.outbox);
+        for gap in std::mem::take(&mut receiver.outbox.parcels) {
+            let delivered =
+                sender.machine.deliver(after(second), receiver.id, DiskId::new(0), &gap, &mut sender.outbox);
+            delivered.expect("it is a receipt");
+        }
+        sender.machine.tick(after(second), &mut sender.outbox);
+        assert!(sender.outbox.parcels.len() > 40, "nothing is sent again after {second} s");
     }
 }

@@ -199,6 +199,14 @@ impl Child {
         String::from_utf8_lossy(&self.stderr).into_owned()
     }
 
+    /// Returns the most memory that the process has had, in bytes. Only Linux says that.
+    pub fn peak_memory(&self) -> Option<usize> {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.process.id())).ok()?;
+        let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
+        let kibibytes: usize = line.split_whitespace().next()?.parse().ok()?;
+        Some(kibibytes << 10)
+    }
+
     /// Sends these signals (`TERM`, `HUP`), one right after the other.
     #[cfg(unix)]
     pub fn signal(&self, signals: &[&str]) {

@@ -21,7 +21,10 @@ mod manual;
 mod members;
 mod replaced;
 mod scenarios;
+mod links;
 mod slow_links;
+mod memory;
+mod certificates;
 mod guards;
 mod namesakes;
 
@@ -214,6 +217,12 @@ impl Nodes {
 
     fn client(&self) -> Client {
         Client::new(&Config::read(&self.path("cluster.toml")).expect("it is a config")).expect("a client")
+    }
+
+    /// Returns a client that asks only this node.
+    fn client_of(&self, id: u16) -> Client {
+        let config = Config::read(&self.path("cluster.toml")).expect("it is a config");
+        Client::at(&config, synod_protocol::NodeId(id.into())).expect("a client")
     }
 
     /// Tries until the call is answered. The calls of these tests may take effect twice.

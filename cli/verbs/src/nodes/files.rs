@@ -66,6 +66,7 @@ pub(super) fn certs(args: &CertsArgs) -> Result<Exit, Failure> {
         "{}: certificates that are valid until {}\n  \
          node N needs ca.pem, nN.pem and nN.key\n  \
          a client needs ca.pem, client.pem and client.key\n  \
+         an operator needs ca.pem, admin.pem and admin.key\n  \
          ca.key makes further certificates; keep it off the nodes",
         folder.display(),
         humantime::format_rfc3339_seconds(expires)

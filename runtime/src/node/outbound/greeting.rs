@@ -10,7 +10,7 @@ use tonic::{Request, metadata::MetadataValue, transport::Endpoint};
 use crate::{
     Config, Error,
     node::{
-        inbound::{ADDRESS, HELLO, ORIGIN},
+        inbound::{ADDRESS, HELLO, ORIGIN, SIGNS_OF_LIFE},
         members::FIXED_SETTINGS,
         peer_table::PeerTable,
         start::GreetingReply,
@@ -53,6 +53,7 @@ impl Greeting {
             request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
         }
         request.metadata_mut().insert(SENDS_REPORTS, MetadataValue::from_static("1"));
+        request.metadata_mut().insert(SIGNS_OF_LIFE, MetadataValue::from_static("1"));
         // The profile describes the present state of this node's data folder, such as whether it has records.
         self.peer_table.profile_for(self.hello.to).write(request.metadata_mut());
         if self.encodes_field_names {

@@ -5,12 +5,14 @@
 use std::{any::Any, collections::VecDeque, mem, sync::mpsc};
 
 use synod_protocol::host::{AnyValue, MachineFunctions, Progress};
+use synod_runtime_driver::Meter;
 
 use crate::handle::{Leadership, Update};
 
 pub(super) struct Publisher {
     functions: MachineFunctions,
     updates: mpsc::Sender<Update>,
+    queued: Meter,
     /// The commands of the entry that is being applied.
     executed: Vec<AnyValue>,
     /// The commands that are not queued yet, and the position that they lead to.
@@ -25,10 +27,15 @@ pub(super) struct Publisher {
 }
 
 impl Publisher {
-    pub(super) fn new(functions: MachineFunctions, updates: mpsc::Sender<Update>) -> Publisher {
+    pub(super) fn new(
+        functions: MachineFunctions,
+        updates: mpsc::Sender<Update>,
+        queued: Meter,
+    ) -> Publisher {
         Publisher {
             functions,
             updates,
+            queued,
             executed: Vec::new(),
             commands: Vec::new(),
             position: None,
@@ -71,7 +78,8 @@ impl Publisher {
         {
             let commands = mem::take(&mut self.commands);
             let update = if self.position == Some(position) {
-                Update::Commands { position, commands }
+                let bytes = commands.iter().map(|command| (self.functions.command_bytes)(&**command)).sum();
+                Update::Commands { position, commands, _charge: self.queued.charge(bytes) }
             } else {
                 Update::State { position, state: (self.functions.clone_state)(machine) }
             };

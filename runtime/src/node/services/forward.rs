@@ -18,11 +18,13 @@ use tonic_prost::ProstCodec;
 
 use super::codes::Deadline;
 use crate::{
-    Config,
     client::{CLUSTER, FORCE, FORWARD, NEVER, READ_INDEX, TYPED_CLIENT, WAITED_MS},
     error::reason,
-    node::calls::{CALL_TIMEOUT, MAX_CALLS},
-    tls::{self, Tls},
+    node::{
+        calls::{CALL_TIMEOUT, MAX_CALLS},
+        reload::CurrentConfig,
+    },
+    tls::{self, Revoked},
 };
 
 /// The leader gets this much longer than the call has, so that the follower's own timer ends the call.
@@ -33,8 +35,8 @@ const FORWARDED_METADATA: [&str; 7] =
 
 pub(super) struct Forwarder {
     id: NodeId,
-    /// The channels, by their addresses.
-    channels: Mutex<HashMap<String, Channel>>,
+    /// The channels, by their addresses, each with the certificates that it refuses.
+    channels: Mutex<HashMap<String, (Channel, Option<Revoked>)>>,
     permits: Semaphore,
 }
 
@@ -50,18 +52,19 @@ impl Forwarder {
     /// Returns the leader's answer, or why there is none.
     pub(super) async fn forward<In: Message + 'static, Out: Message + Default + 'static>(
         &self,
-        config: &Config,
+        current: &CurrentConfig,
         leader: NodeId,
         path: &'static str,
         request: Request<In>,
     ) -> Result<Result<Response<Out>, Status>, String> {
         let _permit = self.permits.try_acquire().map_err(|_| format!("{MAX_CALLS} forwarded calls wait"))?;
 
+        let config = &current.config;
         // This node's config may override the leader's address, for example with that of a proxy.
         let route = config.member(self.id).and_then(|own| own.routes.get(&leader));
         let address = route.or(config.member(leader).map(|it| &it.address)).ok_or("it has no address")?;
         let mut grpc =
-            Grpc::new(self.channel(config, leader, address)?).max_decoding_message_size(usize::MAX);
+            Grpc::new(self.channel(current, leader, address)?).max_decoding_message_size(usize::MAX);
 
         let request = forwarded_request(request, &config.name);
         let path = PathAndQuery::from_static(path);
@@ -89,16 +92,15 @@ impl Forwarder {
         Err(why)
     }
 
-    /// A channel that has failed is reopened, with the certificates that are on the disk then.
-    fn channel(&self, config: &Config, leader: NodeId, address: &str) -> Result<Channel, String> {
+    /// A channel that has failed is reopened, with the certificates that the node has then.
+    fn channel(&self, current: &CurrentConfig, leader: NodeId, address: &str) -> Result<Channel, String> {
         let mut channels = self.channels.lock().expect("one thread has the lock");
-        if !channels.contains_key(address) {
-            let endpoint = Tls::of_node(config, self.id)
-                .and_then(|tls| tls::endpoint(config, tls.as_ref(), leader, address))
+        if channels.get(address).is_none_or(|(_, revoked)| *revoked != current.revoked()) {
+            let endpoint = tls::endpoint(&current.config, current.tls.as_ref(), leader, address)
                 .map_err(|error| error.to_string())?;
-            channels.insert(address.to_owned(), endpoint.connect_lazy());
+            channels.insert(address.to_owned(), (endpoint.connect_lazy(), current.revoked()));
         }
-        Ok(channels[address].clone())
+        Ok(channels[address].0.clone())
     }
 }
 

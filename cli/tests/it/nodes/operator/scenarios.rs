@@ -8,12 +8,18 @@ use serde_json::Value as Json;
 
 use super::{
     Nodes,
+    certificates::{a_client_is_no_operator_and_can_be_revoked, a_renewal_is_half_done},
+    eventually,
     guards::{
         a_link_works_one_way, a_refused_start_changes_no_file, a_restarted_leader_does_not_claim_its_term,
         an_old_copy_is_refused_at_every_boot, deleted_values_are_erased,
     },
     has,
-    slow_links::{catch_up_on_a_slow_link, large_puts_on_slow_links, one_key_is_overwritten},
+    memory::{a_burst_of_large_reads, a_stalled_cluster_keeps_its_store_limit, one_key_is_overwritten},
+    slow_links::{
+        a_value_crosses_the_slowest_link, catch_up_on_a_slow_link_that_pauses, large_puts_on_slow_links,
+        two_nodes_come_back_together,
+    },
 };
 use crate::{stderr, synod};
 
@@ -33,7 +39,10 @@ macro_rules! table {
 }
 
 table!(boot_in_any_order, missing_volume, large_state, change_of_members, backup_and_restore);
-table!(large_puts_on_slow_links, catch_up_on_a_slow_link, one_key_is_overwritten);
+table!(large_puts_on_slow_links, a_value_crosses_the_slowest_link);
+table!(catch_up_on_a_slow_link_that_pauses, two_nodes_come_back_together);
+table!(one_key_is_overwritten, a_burst_of_large_reads, a_stalled_cluster_keeps_its_store_limit);
+table!(a_renewal_is_half_done, a_client_is_no_operator_and_can_be_revoked);
 table!(deleted_values_are_erased, an_old_copy_is_refused_at_every_boot, a_link_works_one_way);
 table!(a_restarted_leader_does_not_claim_its_term, a_refused_start_changes_no_file);
 
@@ -44,6 +53,15 @@ impl Nodes {
 
     pub(super) fn all(&self) -> Vec<u16> {
         (1..=if self.is_chain() { 4 } else { 3 }).collect()
+    }
+
+    pub(super) fn with_role(&self, role: &str) -> u16 {
+        eventually(role, || (1..=3).find(|id| self.status_of(*id)["role"] == role))
+    }
+
+    /// Returns the node that orders the writes.
+    pub(super) fn writer(&self) -> u16 {
+        self.with_role(if self.is_chain() { "head" } else { "leader" })
     }
 
     /// Writes the config as the manual has it.
@@ -147,16 +165,13 @@ fn missing_volume(mut nodes: Nodes) {
 
 /// n3 misses 10 MB, which is above each algorithm's threshold for a large state.
 fn large_state(mut nodes: Nodes) {
-    let value = "x".repeat(1_000_000);
     nodes.kill(&[3]);
-    for key in 0..10 {
-        nodes.put(&format!("large-{key}"), &value);
-    }
+    nodes.put_megabytes(10);
 
     nodes.reboot_in_order([4, 1, 2, 3]);
     nodes.kill(&[1]);
     nodes.put("stock", "new");
-    nodes.assert_value("large-9", &value);
+    nodes.assert_value("large-9", &"x".repeat(1_000_000));
 }
 
 /// n3 loses its disk, and another takes its place.

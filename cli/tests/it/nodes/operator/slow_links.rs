@@ -1,127 +1,26 @@
-//! The scenarios of the [table](super::scenarios) with values of 1 MB: on slow links, and on the disk.
-use std::{
-    fs,
-    io::{self, Read, Write},
-    net::{Shutdown, TcpListener, TcpStream},
-    sync::{
-        Arc,
-        atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed},
-    },
-    thread,
-    time::{Duration, Instant},
-};
+//! The scenarios of the [table](super::scenarios) with values of 1 MB on slow links.
+use std::{thread, time::Instant};
 
 use synod_runtime::{Operation, Outcome};
 
-use super::{Nodes, TIMEOUT, until};
+use super::{Nodes, TIMEOUT, links::Links, until};
 
-const MEGABYTE: usize = 1_000_000;
+pub(super) const MEGABYTE: usize = 1_000_000;
 const BYTES_PER_SECOND: u32 = 3_000_000;
 
-/// Carries what one node sends to another, and counts it.
-struct Link {
-    port: u16,
-    bytes: AtomicUsize,
-    is_slow: AtomicBool,
-}
-
-impl Link {
-    fn to(port: u16) -> Arc<Link> {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("there is a port");
-        let own_port = listener.local_addr().expect("it has one").port();
-        let link = Arc::new(Link { port: own_port, bytes: 0.into(), is_slow: false.into() });
-
-        let shared = link.clone();
-        thread::spawn(move || {
-            for near in listener.incoming().flatten() {
-                // The receiver may be down.
-                let _ = shared.connect(near, port);
-            }
-        });
-        link
-    }
-
-    fn connect(self: &Arc<Link>, near: TcpStream, port: u16) -> io::Result<()> {
-        let far = TcpStream::connect(("127.0.0.1", port))?;
-        near.set_nodelay(true)?;
-        far.set_nodelay(true)?;
-
-        let (mut answers, mut back) = (far.try_clone()?, near.try_clone()?);
-        thread::spawn(move || {
-            let _ = io::copy(&mut answers, &mut back);
-            back.shutdown(Shutdown::Both)
-        });
-        let link = self.clone();
-        thread::spawn(move || {
-            let _ = link.carry(&near, &far);
-            far.shutdown(Shutdown::Both)
-        });
-        Ok(())
-    }
-
-    fn carry(&self, mut from: &TcpStream, mut to: &TcpStream) -> io::Result<()> {
-        let mut buffer = vec![0; 1 << 16];
-        let mut free_at = Instant::now();
-        loop {
-            let count = from.read(&mut buffer)?;
-            if count == 0 {
-                return Ok(());
-            }
-            self.bytes.fetch_add(count, Relaxed);
-            if self.is_slow.load(Relaxed) {
-                // A pause is longer than a chunk may need, so the link can make up for one.
-                free_at = free_at.max(Instant::now() - Duration::from_millis(20));
-                free_at += Duration::from_secs(count as u64) / BYTES_PER_SECOND;
-                while Instant::now() < free_at {
-                    synod_tests_child::pause_between_polls();
-                }
-            }
-            to.write_all(&buffer[..count])?;
+impl Nodes {
+    pub(super) fn put_megabytes(&self, count: usize) {
+        let value = "x".repeat(MEGABYTE);
+        for key in 0..count {
+            self.put(&format!("large-{key}"), &value);
         }
-    }
-}
-
-/// The links among n1, n2 and n3.
-struct Links(Vec<Arc<Link>>);
-
-impl Links {
-    /// Restarts the cluster, with routes over new links.
-    fn into(nodes: &mut Nodes) -> Links {
-        nodes.kill(&nodes.all());
-        // A busy machine must cause no change of leader, after which values are rightly sent again.
-        nodes.configure_with_timeout("3s", "3s..4s");
-
-        let mut links = Vec::new();
-        for from in 1..=3 {
-            for to in (1..=3).filter(|to| *to != from) {
-                let link = Link::to(nodes.port + to - 1);
-                nodes.route(from, to, link.port);
-                links.push(link);
-            }
-        }
-        nodes.boot_all();
-        Links(links)
-    }
-
-    /// Slows the links down, and starts to count anew.
-    fn slow_down(&self) {
-        for link in &self.0 {
-            link.bytes.store(0, Relaxed);
-            link.is_slow.store(true, Relaxed);
-        }
-    }
-
-    #[track_caller]
-    fn assert_at_most_twice(&self, needed_bytes: usize) {
-        let sent = self.0.iter().map(|link| link.bytes.load(Relaxed)).max().expect("there are links");
-        assert!((needed_bytes..=2 * needed_bytes).contains(&sent), "{sent} bytes for {needed_bytes}");
     }
 }
 
 pub(super) fn large_puts_on_slow_links(mut nodes: Nodes) {
     const CLIENTS: usize = 12;
     let links = Links::into(&mut nodes);
-    links.slow_down();
+    links.slow_down(BYTES_PER_SECOND);
 
     let value = "x".repeat(MEGABYTE);
     thread::scope(|scope| {
@@ -133,34 +32,63 @@ pub(super) fn large_puts_on_slow_links(mut nodes: Nodes) {
     });
     nodes.put("stock", "new");
     nodes.wait_until_ready(&nodes.all());
-    links.assert_at_most_twice(CLIENTS * MEGABYTE);
+    links.assert_at_most(200, CLIENTS * MEGABYTE);
 }
 
-/// n3 misses so much that it needs a snapshot, which takes longer than any timeout.
-pub(super) fn catch_up_on_a_slow_link(mut nodes: Nodes) {
+/// A value takes longer than a ping may, and nearly as long as the shortest election timeout.
+pub(super) fn a_value_crosses_the_slowest_link(mut nodes: Nodes) {
+    nodes.configure_with_timeout("3s", "6s..7s");
+    let links = Links::into_configured(&mut nodes);
+    let writer = nodes.writer();
+    links.slow_down(200_000);
+
+    let put = Operation::Put { key: "stock".into(), value: "x".repeat(MEGABYTE) };
+    assert_eq!(nodes.client_of(writer).call(&put, TIMEOUT).ok(), Some(Outcome::Done));
+    assert_eq!(links.connections(), 0);
+    links.assert_at_most(125, MEGABYTE);
+}
+
+/// n3 misses so much that it needs a snapshot. That takes longer than any timeout, and so does a pause in it.
+pub(super) fn catch_up_on_a_slow_link_that_pauses(mut nodes: Nodes) {
     const VALUES: usize = 18;
     let links = Links::into(&mut nodes);
     nodes.kill(&[3]);
-    let value = "x".repeat(MEGABYTE);
-    for key in 0..VALUES {
-        nodes.put(&format!("large-{key}"), &value);
+    nodes.put_megabytes(VALUES);
+
+    links.slow_down(BYTES_PER_SECOND);
+    nodes.spawn_apart(&[3], "");
+    let is_half_done = || {
+        synod_tests_child::pause_between_polls();
+        links.bytes_to(3) > VALUES * MEGABYTE / 2
+    };
+    until(|| "no transfer begins".into(), is_half_done);
+    links.pause_to(&[3]);
+    let paused_at = Instant::now();
+    while paused_at.elapsed().as_secs() < 5 {
+        synod_tests_child::pause_between_polls();
     }
 
-    links.slow_down();
-    nodes.spawn_apart(&[3], "");
+    links.pause_to(&[]);
     nodes.wait_until_ready(&nodes.all());
-    links.assert_at_most_twice(VALUES * MEGABYTE);
+    links.assert_at_most(140, VALUES * MEGABYTE);
 }
 
-pub(super) fn one_key_is_overwritten(nodes: Nodes) {
-    let value = "x".repeat(MEGABYTE);
-    for _ in 0..64 {
-        nodes.put("stock", &value);
+/// In a chain, the transfer to either node takes longer than a turn without progress may.
+pub(super) fn two_nodes_come_back_together(mut nodes: Nodes) {
+    const VALUES: usize = 10;
+    nodes.configure_with_timeout("700ms", "1s..2s");
+    let links = Links::into_configured(&mut nodes);
+    nodes.put_megabytes(VALUES);
+    nodes.wait_until_ready(&nodes.all());
+    nodes.kill(&[2, 3]);
+    if nodes.is_chain() {
+        until(|| "the master waits for n2 and n3".into(), || nodes.view(1).to_string().contains("alone"));
     }
 
-    let folder_bytes = || -> u64 {
-        let files = fs::read_dir(nodes.path("n1")).expect("it is there").flatten();
-        files.filter_map(|file| file.metadata().ok()).map(|file| file.len()).sum()
-    };
-    until(|| format!("the folder has {} bytes", folder_bytes()), || folder_bytes() < 52 << 20);
+    links.slow_down(1_250_000);
+    nodes.spawn_apart(&[2, 3], "");
+    let is_back = |id| nodes.status_of(id)["ready"] == true;
+    until(|| "neither node becomes ready".into(), || is_back(2) || is_back(3));
+    let sent = links.bytes_to(2) + links.bytes_to(3);
+    assert!(sent < VALUES * MEGABYTE * 3 / 2, "{sent} bytes");
 }
