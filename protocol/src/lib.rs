@@ -76,7 +76,7 @@ mod digest;
 pub use digest::{Digest, mix64};
 
 mod weight;
-pub use weight::weight;
+pub use weight::{for_each_field, weight};
 
 mod shared;
 pub use shared::Shared;

@@ -8,7 +8,7 @@ use core::{
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::Digest;
+use crate::{Digest, weight::visits_fields};
 
 /// A reference-counted immutable value with a cached digest.
 ///
@@ -53,8 +53,11 @@ impl<T: PartialEq> PartialEq for Shared<T> {
 impl<T: Eq> Eq for Shared<T> {}
 
 /// Equal values have equal digests.
-impl<T> Hash for Shared<T> {
+impl<T: Hash> Hash for Shared<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
+        if visits_fields::<H>() {
+            return self.0.value.hash(state);
+        }
         state.write_u64(self.0.digest);
     }
 }

@@ -2,7 +2,7 @@
 use std::hash::{Hash, Hasher};
 
 use proptest::prelude::*;
-use synod_protocol::{Digest, Shared};
+use synod_protocol::{Digest, Shared, for_each_field, weight};
 
 fn digest(value: &impl Hash) -> u64 {
     let mut digest = Digest::new(7);
@@ -28,6 +28,19 @@ proptest! {
         prop_assert_eq!(&text, &serde_json::to_string(&value).expect("it can be written"));
         prop_assert_eq!(&*serde_json::from_str::<Shared<(u8, String)>>(&text).expect("it can be read"), &value);
     }
+}
+
+#[test]
+fn a_visit_of_the_fields_finds_each_clone_at_one_address() {
+    let shared = Shared::new("_".repeat(100));
+    let mut addresses = Vec::new();
+    for_each_field(&(&shared, shared.clone()), &mut |field| {
+        if field.len() == 100 {
+            addresses.push(field.as_ptr());
+        }
+    });
+    assert_eq!(addresses, [shared.as_ptr(); 2]);
+    assert_eq!(weight(&shared), 8, "any other hasher gets only the digest");
 }
 
 /// The digest is pinned, because trace hashes and seeds depend on it. The bytes of a text are read
