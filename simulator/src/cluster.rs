@@ -125,6 +125,10 @@ pub(crate) trait Cluster {
     fn json_length(&self, payload: Payload) -> u64;
     /// Returns the length of a message in the compact encoding.
     fn compact_length(&self, payload: Payload) -> u64;
+    /// Visits the bytes of each field of a message.
+    fn visit_message(&self, payload: Payload, visit: &mut dyn FnMut(&[u8]));
+    /// Visits the bytes of each field of a node. A node that is down or Byzantine has none.
+    fn visit_node(&self, id: NodeId, visit: &mut dyn FnMut(&[u8]));
     /// Returns whether a response is a result, and not a redirect.
     fn is_result(&self, payload: Payload) -> bool;
     fn describe_timer(&self, timer: TimerId) -> String;

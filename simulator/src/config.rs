@@ -25,7 +25,7 @@ mod display;
 mod lying;
 pub use lying::Lying;
 mod optional;
-pub(crate) use optional::format_time;
+pub(crate) use optional::{format_time, parse_positive, parse_time};
 mod knobs;
 pub use knobs::{KnobError, Override};
 pub(crate) use knobs::{parse_duration, parse_duration_range, parse_share};
@@ -128,13 +128,18 @@ pub struct LivenessGoal {
     pub overtime: Option<Duration>,
 }
 
-/// Optional bounds on the cluster's performance during the safety phase.
+/// Optional bounds on the cluster's performance. All but `max_copies` apply during the safety phase.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Require {
     /// The longest time in which no call may succeed.
     pub max_outage: Option<Duration>,
     /// Whether a change of leader is a violation.
     pub stable_leader: bool,
+    /// The most bytes that a node may hold.
+    pub max_memory: Option<usize>,
+    /// How often a [slow link](Network::slow_links) may carry one [large value](Client::value_bytes) while
+    /// the nodes converge at the end of the run.
+    pub max_copies: Option<u32>,
 }
 
 /// The settings of the runs that a sweep adds to a seed's timed run. The simulator only stores them, and `None`
@@ -177,6 +182,9 @@ pub struct Client {
     /// builds the workload.
     #[serde(skip)]
     pub value_bytes: Option<usize>,
+    /// The number of reads that should follow each such write. The simulator only stores this too.
+    #[serde(skip)]
+    pub read_burst: Option<u32>,
     /// The calls that a scenario makes, by the `N` of their settings `client.call.N`.
     #[serde(skip)]
     pub calls: BTreeMap<String, ScriptedCall>,
@@ -358,6 +366,7 @@ impl Config {
                 keeps_id: false,
                 rate: None,
                 value_bytes: None,
+                read_burst: None,
                 calls: BTreeMap::new(),
             },
             network: Network {

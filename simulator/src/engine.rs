@@ -8,6 +8,7 @@ use std::time::Duration;
 use synod_protocol::{Caller, NodeId, Place, Time, Violation, fault::FaultEvent};
 
 use crate::availability::Availability;
+use crate::bytes::ByteLimits;
 use crate::client::Clients;
 use crate::cluster::{Cluster, Packet, TimerId};
 use crate::config::Config;
@@ -51,8 +52,9 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) promise: LivenessPromise,
     /// Measures the outages that clients see.
     pub(crate) availability: Availability,
-    /// Present if the scenario limits outages or changes of leader.
+    /// Present if the run has a `require.*` setting.
     pub(crate) requirements: Option<Requirements>,
+    pub(crate) byte_limits: ByteLimits,
     pub(crate) counts: Counts,
 
     /// The simulated machine of each node, with its disk and timers. A machine outlives its node's crashes.
@@ -174,6 +176,7 @@ impl<C> State<C> {
             promise: LivenessPromise::default(),
             availability: Availability::default(),
             requirements: Requirements::of(config.require),
+            byte_limits: ByteLimits::default(),
             counts: Counts::default(),
             servers: Server::all(&config),
             sync: DrawRange::new(&config.disk.sync),

@@ -128,7 +128,7 @@ mod packets;
 mod connections;
 mod traffic;
 mod slow_links;
-pub use slow_links::{LinkSpeed, LinkUsage};
+pub use slow_links::{LinkPause, LinkSpeed, LinkUsage};
 mod recovery;
 mod syncing;
 mod store;
@@ -158,6 +158,8 @@ pub use availability::ClientOutage;
 
 mod requirements;
 pub use requirements::{AVAILABILITY, STABLE_LEADER};
+mod bytes;
+pub use bytes::{BOUNDED_MEMORY, TRANSFERS_END};
 
 mod swarm;
 

@@ -57,7 +57,11 @@ impl Engine<'_> {
             return;
         }
 
-        let lost = self.nodes_without_state();
+        // A pause may outlast any timeout, so a cluster cannot be asked to serve through links that pause.
+        let mut lost = self.nodes_without_state();
+        lost.extend(
+            self.config.network.slow_links.filter(|links| links.pause.is_some()).and_then(|it| it.to),
+        );
         // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail
         // permanently. Each of the `groups`, such as a shard, needs some of its own members.
         let (healed, mut others) =

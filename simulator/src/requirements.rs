@@ -4,11 +4,14 @@
 //!
 //! A cluster needs time to start, so both apply only from the first successful call or the first injected
 //! fault, whichever is earlier. If neither happens, the limit on outages applies to the whole phase.
+//!
+//! The limits on bytes are in `bytes.rs`.
 use std::time::Duration;
 
 use synod_protocol::verdicts::{Verdict, Verdicts};
 use synod_protocol::{NodeId, Time, Violation};
 
+use crate::bytes::{BOUNDED_MEMORY, TRANSFERS_END};
 use crate::config::Require;
 use crate::engine::Engine;
 use crate::phase::Phase;
@@ -32,10 +35,11 @@ pub(crate) struct Requirements {
 
 impl Requirements {
     /// Returns `None` if the run requires nothing.
-    pub(crate) fn of(Require { max_outage, stable_leader }: Require) -> Option<Requirements> {
+    pub(crate) fn of(require: Require) -> Option<Requirements> {
+        let Require { max_outage, stable_leader, .. } = require;
         let requirements =
             Requirements { max_outage, stable_leader, has_leader: true, apply_from: None, leader: None };
-        (max_outage.is_some() || stable_leader).then_some(requirements)
+        (require != Require::default()).then_some(requirements)
     }
 }
 
@@ -66,7 +70,10 @@ impl Engine<'_> {
     pub(crate) fn check_requirements(&mut self) {
         if self.phase == Phase::Safety
             && !self.stream.has_failed()
-            && let Some(violation) = self.outage_violation().or_else(|| self.leader_violation())
+            && let Some(violation) = self
+                .outage_violation()
+                .or_else(|| self.leader_violation())
+                .or_else(|| self.memory_violation())
         {
             self.stream.fail(violation);
         }
@@ -117,6 +124,18 @@ impl Engine<'_> {
             let no_leader = requirements.leader.is_none().then_some("no node was ever the only leader");
             let undeclared = (!requirements.has_leader).then_some("the algorithm declares no leader");
             verdicts.set(STABLE_LEADER, Verdict::holds_unless_unchecked(undeclared.or(no_leader)));
+        }
+
+        if self.config.require.max_memory.is_some() {
+            verdicts.set(BOUNDED_MEMORY, Verdict::Holds);
+        }
+        if self.config.require.max_copies.is_some() {
+            let is_counted = self.slow_links.is_some()
+                && self.config.client.value_bytes.is_some()
+                && self.config.liveness.operations > 0
+                && self.cluster.must_converge();
+            let why = "the run lacks client.value_bytes, network.slow_links or a phase of convergence";
+            verdicts.set(TRANSFERS_END, Verdict::holds_unless_unchecked((!is_counted).then_some(why)));
         }
 
         verdicts

@@ -197,6 +197,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
+    /// States the most that the nodes' state can be, which a violation of `require.max_memory` then names.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn state_bytes(mut self, state_bytes: Option<usize>) -> Self {
+        self.state.byte_limits.state_bytes = state_bytes;
+        self
+    }
+
     /// Selects the responses that mean success rather than refusal. After the heal, only these count as
     /// progress.
     #[must_use]
@@ -290,7 +298,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let payloads = self.state.cluster.payloads.count();
         // The engine returns the scenario's rules that never hit a node.
         let idle_rules = self.engine().finish(payloads);
-        // These verdicts are for the `require.*` settings, which limit outages and changes of leader.
+        // These verdicts are for the `require.*` settings, which limit outages, changes of leader and bytes.
         let requirements = self.engine().requirement_verdicts();
         let link_usage = self.link_usage();
 

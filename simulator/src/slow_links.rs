@@ -5,13 +5,15 @@
 //! `bandwidth` (`traffic.rs`) instead ends at the heal, and drops what would wait for long.
 //!
 //! A message has the length of its compact encoding, as between real nodes.
-use std::fmt;
+use std::{fmt, num::NonZeroU64, time::Duration};
 
 use serde::Serialize;
 use synod_protocol::{NodeId, Time, flow::Limits};
 
 use crate::Config;
 use crate::cluster::Packet;
+use crate::config::{format_time, parse_positive, parse_time};
+use crate::draw::nanos;
 use crate::engine::{Engine, Event, node_index};
 use crate::network::Delivery;
 
@@ -22,36 +24,65 @@ pub struct LinkSpeed {
     pub bytes_per_second: u64,
     /// Only the links to this node are slow. `None`: all are.
     pub to: Option<NodeId>,
+    /// The slow links also stand still again and again.
+    pub pause: Option<LinkPause>,
+}
+
+/// The pauses of a slow link. They follow its bytes and not the clock, so each long transfer meets one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LinkPause {
+    /// For this long, the link delivers nothing. It loses nothing either.
+    pub lasts: Duration,
+    /// The link carries this many bytes between two pauses.
+    pub every: NonZeroU64,
 }
 
 /// Formats the speed as its setting spells it.
 impl fmt::Display for LinkSpeed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.to {
-            Some(node) => write!(f, "{} to {node}", self.bytes_per_second),
-            None => write!(f, "{}", self.bytes_per_second),
+        write!(f, "{}", self.bytes_per_second)?;
+        if let Some(node) = self.to {
+            write!(f, " to {node}")?;
         }
+        if let Some(LinkPause { lasts, every }) = self.pause {
+            write!(f, " pausing {} every {every}", format_time(lasts))?;
+        }
+        Ok(())
     }
 }
 
 impl LinkSpeed {
-    pub(crate) const SYNTAX: &str = "bytes per second: 2_000_000, or \"2_000_000 to n3\", or none";
+    pub(crate) const SYNTAX: &str =
+        "bytes per second: 2_000_000, \"2_000_000 to n3\", \"16000 pausing 500ms every 65536\", or none";
 
     pub(crate) fn parse(text: &str) -> Option<LinkSpeed> {
+        let (text, pause) = match text.split_once(" pausing ") {
+            Some((speed, pause)) => (speed, Some(LinkPause::parse(pause)?)),
+            None => (text, None),
+        };
         let (rate, to) = match text.split_once(" to n") {
             Some((rate, node)) => (rate, Some(NodeId(node.parse().ok().filter(|node| *node > 0)?))),
             None => (text, None),
         };
-        let bytes_per_second = rate.replace('_', "").parse().ok().filter(|rate| *rate > 0)?;
-        Some(LinkSpeed { bytes_per_second, to })
+        Some(LinkSpeed { bytes_per_second: parse_positive(rate)?, to, pause })
     }
 
-    /// Returns the nanoseconds for which these bytes occupy a link to this node.
-    fn nanos_for(self, bytes: u64, to: NodeId) -> u64 {
+    /// Returns the nanoseconds for which these bytes occupy a link to this node, which has `carried` others.
+    fn nanos_for(self, bytes: u64, carried: u64, to: NodeId) -> u64 {
         if self.to.is_some_and(|slow| slow != to) {
             return 0;
         }
-        bytes.saturating_mul(1_000_000_000) / self.bytes_per_second
+        let sending = bytes.saturating_mul(1_000_000_000) / self.bytes_per_second;
+        let Some(LinkPause { lasts, every }) = self.pause else { return sending };
+        let pauses = (carried + bytes) / every - carried / every;
+        sending.saturating_add(pauses.saturating_mul(nanos(lasts)))
+    }
+}
+
+impl LinkPause {
+    fn parse(text: &str) -> Option<LinkPause> {
+        let (lasts, every) = text.split_once(" every ")?;
+        Some(LinkPause { lasts: parse_time(lasts)?, every: NonZeroU64::new(parse_positive(every)?)? })
     }
 }
 
@@ -78,7 +109,8 @@ struct Link {
 
 impl Link {
     /// Occupies the link for a message, and returns in how many nanoseconds that arrives.
-    fn transmit(&mut self, now: Time, bytes: u64, nanos: u64, delay: u64) -> u64 {
+    fn transmit(&mut self, now: Time, bytes: u64, speed: LinkSpeed, to: NodeId, delay: u64) -> u64 {
+        let nanos = speed.nanos_for(bytes, self.bytes, to);
         self.bytes += bytes;
         self.free_at = Time(self.free_at.max(now).0.saturating_add(nanos));
         self.last_arrival = self.last_arrival.max(Time(self.free_at.0.saturating_add(delay)));
@@ -169,14 +201,15 @@ impl Engine<'_> {
             while rest > slow.piece_bytes {
                 rest -= slow.piece_bytes;
                 let bytes = slow.piece_bytes + keep_alive_bytes;
-                copies.push((keep_alive, link.transmit(now, bytes, slow.speed.nanos_for(bytes, to), delay)));
+                copies.push((keep_alive, link.transmit(now, bytes, slow.speed, to, delay)));
             }
         }
 
-        let after = link.transmit(now, rest, slow.speed.nanos_for(rest, to), delay);
+        let after = link.transmit(now, rest, slow.speed, to, delay);
         for (keep_alive, after) in copies {
             self.carry_duplicate(after, Event::Message(keep_alive, from, to));
         }
+        self.count_copies(from, to, packet.payload);
         Delivery::Carried { after, duplicate_after: duplicate_after.map(|more| after.saturating_add(more)) }
     }
 }

@@ -416,6 +416,16 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         compact_length(self.payloads.message(payload))
     }
 
+    fn visit_message(&self, payload: Payload, visit: &mut dyn FnMut(&[u8])) {
+        protocol::for_each_field(self.payloads.message(payload), visit);
+    }
+
+    fn visit_node(&self, id: NodeId, visit: &mut dyn FnMut(&[u8])) {
+        if let Some(node) = self.observed.nodes().correct().get(id) {
+            protocol::for_each_field(node, visit);
+        }
+    }
+
     /// Returns whether an answer is a response, and not a redirect to another node.
     fn is_result(&self, payload: Payload) -> bool {
         matches!(self.payloads.answer(payload), Answer::Done(_))

@@ -9,8 +9,8 @@ use synod_protocol::{
     ConfigOf, Node, NodeId, Nodes, Time, Violation, liars::Liars, majority, verdicts::Verdicts,
 };
 use synod_simulator::{
-    AVAILABILITY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Outcome, ReuseResponse,
-    STABLE_LEADER, STANDSTILL, Tolerance,
+    AVAILABILITY, BOUNDED_MEMORY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Outcome,
+    ReuseResponse, STABLE_LEADER, STANDSTILL, TRANSFERS_END, Tolerance,
     untimed::{self, Action, LivenessCheck, UntimedCluster, run_fault_free},
 };
 
@@ -51,10 +51,12 @@ pub const OVERLOADED: &str = "overloaded_after_the_heal";
 /// Returns whether the violated property is itself about time. Then no list of actions without times can show
 /// the violation.
 pub(crate) fn is_about_time(violation: &Violation) -> bool {
-    // The last four properties forbid endless zero-length timers, endless messages, too long an outage, and a
-    // change of leader.
-    [LIVENESS, TERMINATION, CONVERGENCE, NON_BLOCKING, STANDSTILL, ENDLESS, AVAILABILITY, STABLE_LEADER]
-        .contains(&&*violation.property)
+    // Only a timed run has the `require.*` settings.
+    let required = [AVAILABILITY, STABLE_LEADER, BOUNDED_MEMORY, TRANSFERS_END];
+    // These forbid endless zero-length timers, and endless messages.
+    let endless = [STANDSTILL, ENDLESS];
+    let property = &&*violation.property;
+    is_liveness_failure(violation) || required.contains(property) || endless.contains(property)
 }
 
 /// Returns whether the violation is a failure to make progress, finish or converge after the faults end.

@@ -69,7 +69,7 @@ type Field = fn(&mut Config) -> Option<Slot<'_>>;
 
 /// Maps the names of common settings to their fields. `Config::slot` handles the rest: `load.*`, `liars.*`
 /// and the schedules of faults.
-const KNOBS: [(&str, Field); 39] = [
+const KNOBS: [(&str, Field); 42] = [
     ("nodes", |config| Some(Slot::U32(&mut config.nodes))),
     ("clients", |config| Some(Slot::U32(&mut config.clients))),
     ("operations", |config| Some(Slot::U64(&mut config.operations))),
@@ -81,6 +81,8 @@ const KNOBS: [(&str, Field); 39] = [
     ("liveness.promise", |_| None),
     ("require.max_outage", |_| None),
     ("require.stable_leader", |_| None),
+    ("require.max_memory", |_| None),
+    ("require.max_copies", |_| None),
     ("client.rate", |_| None),
     ("client.think", |config| Some(Slot::DurationRange(&mut config.client.think))),
     ("client.try_for", |config| Some(Slot::Time(&mut config.client.try_for))),
@@ -88,6 +90,7 @@ const KNOBS: [(&str, Field); 39] = [
     ("client.give_up_after", |config| Some(Slot::Time(&mut config.client.give_up_after))),
     ("client.keeps_id", |_| None),
     ("client.value_bytes", |_| None),
+    ("client.read_burst", |_| None),
     ("network.delay", |config| Some(Slot::Delay(&mut config.network.delay))),
     ("network.to_self", |config| Some(Slot::Time(&mut config.network.to_self))),
     ("network.loss", |config| Some(Slot::Share(&mut config.network.loss))),

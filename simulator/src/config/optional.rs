@@ -10,6 +10,7 @@ use crate::{LinkSpeed, LivenessPromise, Moment, Rate, Target};
 /// A run keeps every request in its history, so larger values would soon fill the memory.
 const MAX_VALUE_BYTES: usize = 16_000_000;
 
+const COUNT: &str = "a whole number above 0, or none";
 const SHARE: &str = "a share of the seeds, such as 0, 0.5 or 100%, or default";
 
 /// The error is the syntax that the setting expects.
@@ -36,6 +37,11 @@ impl Config {
                 none.set(&mut require.max_outage, parse_time, syntax)
             }
             "require.stable_leader" => set_flag(&mut require.stable_leader, text),
+            "require.max_memory" => {
+                none.set(&mut require.max_memory, parse_positive, "a number of bytes above 0, or none")
+            }
+            "require.max_copies" => none.set(&mut require.max_copies, parse_positive, COUNT),
+            "client.read_burst" => none.set(&mut client.read_burst, parse_positive, COUNT),
             "client.keeps_id" => set_flag(&mut client.keeps_id, text),
             "client.rate" => none.set(&mut client.rate, Rate::parse, Rate::SYNTAX),
             "client.value_bytes" => {
@@ -98,6 +104,9 @@ impl Config {
             ("liveness.overtime", liveness.overtime.map(format_time)),
             ("require.max_outage", require.max_outage.map(format_time)),
             ("require.stable_leader", text(require.stable_leader.then_some(true))),
+            ("require.max_memory", text(require.max_memory)),
+            ("require.max_copies", text(require.max_copies)),
+            ("client.read_burst", text(client.read_burst)),
             ("client.keeps_id", text(client.keeps_id.then_some(true))),
             ("client.rate", text(client.rate.as_ref())),
             ("client.value_bytes", text(client.value_bytes)),
@@ -178,11 +187,11 @@ fn parse_number<T: FromStr>(text: &str) -> Option<T> {
     text.replace('_', "").parse().ok()
 }
 
-fn parse_positive<T: FromStr + Default + PartialEq>(text: &str) -> Option<T> {
+pub(crate) fn parse_positive<T: FromStr + Default + PartialEq>(text: &str) -> Option<T> {
     parse_number(text).filter(|number| *number != T::default())
 }
 
-fn parse_time(text: &str) -> Option<Duration> {
+pub(crate) fn parse_time(text: &str) -> Option<Duration> {
     parse_duration(text).filter(|time| *time <= A_YEAR)
 }
 

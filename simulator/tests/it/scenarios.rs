@@ -316,7 +316,7 @@ fn errors_name_the_line_and_what_would_be_right() {
     there is no setting "network.los"; did you mean network.loss?
     disk.torn cannot be "often"; write a share: 0.1, or 10%
     there is no setting "torn"; did you mean disk.torn?
-    there is no setting "weather"; valid names: nodes, clients, operations, safety, max_steps, liveness.operations, liveness.within, liveness.overtime, liveness.promise, require.max_outage, require.stable_leader, client.rate, client.think, client.try_for, client.back_off, client.give_up_after, client.keeps_id, client.value_bytes, network.delay, network.to_self, network.loss, network.duplication, network.bandwidth, network.slow_links, network.flap, network.priorities, disk.sync, disk.slow_sync, disk.torn, disk.checksums, disk.damaged_at_most, clock.drift_ppm, clock.offset, clock.jump, clock.strobe, process.slow_step, process.loop_up, process.loop_down, nemesis.at_favourite, nemesis.partition, nemesis.one-way, nemesis.crash, nemesis.disk, nemesis.failed-sync, nemesis.full-disk, nemesis.bit-rot, nemesis.latent-error, nemesis.misdirection, nemesis.crash-loop, nemesis.pause, nemesis.slow-node, nemesis.clock-jump, nemesis.clock-strobe, nemesis.clog, nemesis.filter, nemesis.flapping, nemesis.wipe, nemesis.disconnect, nemesis.power-failure, search.steps, search.memory, mixed.share, old_disk.share, large_values.share
+    there is no setting "weather"; valid names: nodes, clients, operations, safety, max_steps, liveness.operations, liveness.within, liveness.overtime, liveness.promise, require.max_outage, require.stable_leader, require.max_memory, require.max_copies, client.rate, client.think, client.try_for, client.back_off, client.give_up_after, client.keeps_id, client.value_bytes, client.read_burst, network.delay, network.to_self, network.loss, network.duplication, network.bandwidth, network.slow_links, network.flap, network.priorities, disk.sync, disk.slow_sync, disk.torn, disk.checksums, disk.damaged_at_most, clock.drift_ppm, clock.offset, clock.jump, clock.strobe, process.slow_step, process.loop_up, process.loop_down, nemesis.at_favourite, nemesis.partition, nemesis.one-way, nemesis.crash, nemesis.disk, nemesis.failed-sync, nemesis.full-disk, nemesis.bit-rot, nemesis.latent-error, nemesis.misdirection, nemesis.crash-loop, nemesis.pause, nemesis.slow-node, nemesis.clock-jump, nemesis.clock-strobe, nemesis.clog, nemesis.filter, nemesis.flapping, nemesis.wipe, nemesis.disconnect, nemesis.power-failure, search.steps, search.memory, mixed.share, old_disk.share, large_values.share
     expected a setting, found array
     expected a table, found integer
     nemesis.crash cannot be "2s"; write none, or "every 2s..10s for 500ms..3s"
@@ -435,6 +435,9 @@ fn knobs_are_set_by_name() {
     let mut with_all_faults = Config::new(1).with_faults(Fault::ALL);
     with_all_faults.set_knob("client.value_bytes", "8192").expect("a size");
     with_all_faults.set_knob("network.slow_links", "16_000 to n3").expect("a rate");
+    for name in ["client.read_burst", "require.max_memory", "require.max_copies"] {
+        with_all_faults.set_knob(name, "3").expect("a number");
+    }
     let printed = with_all_faults.to_string();
     for name in Config::knobs().iter().filter(|name| !name.ends_with("priorities") && *name != "client.rate")
     {

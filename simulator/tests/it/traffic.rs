@@ -109,6 +109,20 @@ fn a_slow_link_keeps_its_order_and_slows_no_other() {
 }
 
 #[test]
+fn a_slow_link_pauses_after_its_bytes() {
+    let mut config = busy_config(1);
+    config
+        .set_knob("network.slow_links", "1_000_000 to n3 pausing 500ms every 200")
+        .expect("it is a setting");
+    let deliveries = deliveries_in(&trace_of(config));
+    let (paused, prompt): (Vec<_>, Vec<_>) =
+        deliveries.iter().partition(|delivery| delivery.arrived - delivery.sent >= MS(500));
+
+    assert!(!paused.is_empty() && paused.iter().all(|delivery| delivery.to == NodeId(3)));
+    assert!(prompt.iter().any(|delivery| delivery.to == NodeId(3)));
+}
+
+#[test]
 fn a_clogged_link_holds_what_it_is_given_and_releases_it() {
     let mut clogs = 0;
     let mut released = 0;

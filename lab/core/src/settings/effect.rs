@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// These settings are limits and timeouts, which a run need not reach.
-const LIMIT_SETTINGS: [&str; 12] = [
+const LIMIT_SETTINGS: [&str; 14] = [
     "operations",
     "safety",
     "max_steps",
@@ -19,6 +19,8 @@ const LIMIT_SETTINGS: [&str; 12] = [
     "liveness.promise",
     "require.max_outage",
     "require.stable_leader",
+    "require.max_memory",
+    "require.max_copies",
     "client.try_for",
     "client.give_up_after",
     "client.keeps_id",

@@ -1,7 +1,7 @@
 //! Adds the violation of a failed run to its spans.
 use synod_lab_core::{promise::Judged, run::Run, verdict::LIVENESS};
 use synod_protocol::{Time, Violation, verdicts::Verdict};
-use synod_simulator::{AVAILABILITY, CONVERGENCE};
+use synod_simulator::{AVAILABILITY, BOUNDED_MEMORY, CONVERGENCE};
 use synod_telemetry::{Spans, span::TraceId};
 
 /// Returns the id of the new trace, or `None` if the run violates nothing.
@@ -28,9 +28,9 @@ pub(super) fn add_to(spans: &mut Spans, run: &Run) -> Option<TraceId> {
         (None, _) => return None,
     };
 
-    // These two are judged at a time, and whichever step came last has no part in them.
-    let is_at_last_step =
-        run.violation.is_some() && ![AVAILABILITY, CONVERGENCE].contains(&&*violation.property);
+    // These are judged at a time, and whichever step came last has no part in them.
+    let is_at_last_step = run.violation.is_some()
+        && ![AVAILABILITY, BOUNDED_MEMORY, CONVERGENCE].contains(&&*violation.property);
     Some(spans.add_violation(&violation, is_at_last_step, &calls))
 }
 
