@@ -1,6 +1,6 @@
 //! The workload for all algorithms that replicate the key–value store: its requests, its parameters
 //! (`load.keys = 3`), and its consistency guarantee.
-use std::sync::LazyLock;
+use std::{sync::LazyLock, time::Duration};
 
 use synod_kv::{Command, Output, Skew, Value, Values, Workload, operation};
 use synod_linearizability::DataType;
@@ -33,16 +33,23 @@ pub fn command(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
     DEFAULT_WORKLOAD.command(client, nth, || draws.bits())
 }
 
-/// Promises progress with puts of 8 KiB, which stand for the store's largest values of 1 MiB.
+/// The requests of [`large_values`] use this many keys.
+#[doc(hidden)]
+pub const LARGE_KEYS: usize = 16;
+
+/// Promises progress with puts of 8 KiB, which stand for the store's largest values of 1 MiB. A link's pause
+/// is longer than the default election timeouts.
 #[doc(hidden)]
 pub fn large_values<N: Node<Request: From<Command>>>() -> LargeValues<N> {
-    const KEYS: u64 = 16;
-    LargeValues::new(8 << 10, |client, nth, bytes, draws| {
+    let put = |client, nth, bytes: usize, draws: &mut Draws| {
         // The call's name makes the value unique.
         let mut text = format!("{client}.{nth}");
         text += &"_".repeat(bytes.saturating_sub(text.len()));
-        Command::Put { key: draws.below(KEYS), value: Value::Text(text) }.into()
-    })
+        Command::Put { key: draws.below(LARGE_KEYS as u64), value: Value::Text(text) }.into()
+    };
+    LargeValues::new(8 << 10, put)
+        .reads(|draws| Command::Get { key: draws.below(LARGE_KEYS as u64) }.into())
+        .resumes_transfers(Duration::from_millis(500))
 }
 
 /// Replaces the value that a command writes by `number(value)`, so that the debugger can show short values.

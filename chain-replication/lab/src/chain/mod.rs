@@ -231,10 +231,11 @@ pub fn large_values<N: Node<Request = Command>>() -> LargeValues<N> {
     key_value::large_values()
         .settings(&[
             ("threshold.message_bytes", "8192"),
-            ("threshold.large_bytes", "65536"),
+            ("threshold.large_bytes", "8192"),
             ("threshold.piece_bytes", "8192"),
         ])
         .slowest(Duration::from_millis(500))
+        .bounded_memory(key_value::LARGE_KEYS)
 }
 
 /// Describes a server that has yet to join the chain, or to learn that all its updates are committed.

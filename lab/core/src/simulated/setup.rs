@@ -54,10 +54,7 @@ pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
     // Some requests quote an earlier response, such as a lock's token.
     let reuse_response = A::reuse_response();
     let load = match (config.client.value_bytes, A::promise().large_values) {
-        (Some(bytes), Some(large)) => {
-            let request = large.request;
-            Load::new(move |client, nth, draws| request(client, nth, bytes, draws))
-        }
+        (Some(bytes), Some(large)) => large.load(bytes, config.client.read_burst),
         _ => A::load(&config.load).unwrap_or_else(|_| Load::new(A::request)),
     };
     load.repeating(reuse_response).with_requests(scripted_requests::<A>(config).unwrap_or_default())
@@ -91,6 +88,11 @@ pub fn simulation_of<'a, A: Simulated>(
     if config.client.value_bytes.is_some() && A::promise().large_values.is_none() {
         let why =
             "it has no request of a given size (`Promise::with_large_values`); leave client.value_bytes out";
+        return Err(ConfigError::Nodes(why.to_owned()));
+    }
+    let can_read = || A::promise().large_values.is_some_and(|large| large.scale.has_reads);
+    if config.client.read_burst.is_some() && !(config.client.value_bytes.is_some() && can_read()) {
+        let why = "client.read_burst needs client.value_bytes, and an algorithm with `LargeValues::reads`";
         return Err(ConfigError::Nodes(why.to_owned()));
     }
     scripted_requests::<A>(config)?;
@@ -128,7 +130,9 @@ pub fn simulate<A: Simulated>(
 
 /// Passes the algorithm's hooks for fault injection, scenarios, liveness and convergence to the simulator.
 pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> SimulationOf<'_, A> {
-    let large_values = simulation.config().client.value_bytes.and_then(|_| A::promise().large_values);
+    let value_bytes = simulation.config().client.value_bytes;
+    let large_values = value_bytes.and_then(|_| A::promise().large_values);
+    let state_bytes = large_values.and_then(|large| large.scale.state_values?.checked_mul(value_bytes?));
     let simulation = match large_values.and_then(|large| large.disagreement).or(A::disagreement()) {
         Some(convergence_check) => simulation.disagreement(convergence_check),
         None => simulation,
@@ -150,6 +154,7 @@ pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> Simul
         // The algorithm's consistency model tells writes from reads.
         .writes(|call| A::promise().is_write(call))
         .pending_work(A::pending_work)
+        .state_bytes(state_bytes)
         .takes_effect(A::takes_effect)
         // The simulator replaces a client after a response that ends its session.
         .ends_session(A::ends_session)

@@ -136,6 +136,7 @@ impl Simulated for MultiPaxos {
         let large_values = key_value::large_values()
             .settings(&[("threshold.message_bytes", "8192"), ("threshold.large_bytes", "8192")])
             .slowest(Duration::from_millis(500))
+            .bounded_memory(key_value::LARGE_KEYS)
             .catches_up(|nodes| differing(nodes, |node: &MultiPaxosNode| node.chosen().0));
         clients::promise().with_large_values(large_values)
     }

@@ -116,9 +116,11 @@ impl Simulated for FullRaft {
             .settings(&[
                 ("node.max_bytes_per_message", "8192"),
                 ("node.max_bytes_in_flight", "32768"),
+                ("node.max_uncommitted_bytes", "524288"),
                 ("node.snapshot_piece_bytes", "8192"),
                 ("node.snapshot_after_bytes", "131072"),
             ])
+            .bounded_memory(key_value::LARGE_KEYS)
             .catches_up(|nodes| differing(nodes, FullNode::last_applied));
         clients::promise().with_large_values(large_values)
     }
