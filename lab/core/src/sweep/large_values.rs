@@ -245,6 +245,8 @@ fn limit_copies(config: &mut Config) {
     // the last nodes are healed. The deadline stays as strict.
     config.liveness.promise = None;
     config.liveness.overtime = Some(Duration::ZERO);
+    // Two nodes that are cut off may redirect a client in circles, until it starts over at a healed one.
+    config.client.give_up_after = config.client.try_for * config.nodes;
 }
 
 /// Makes clients write some hundred values, whether or not the cluster answers, and limits the nodes' memory.
