@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Digest, Effects, Image, Replicated, Shared, StateMachine};
 
 use crate::{
-    Index, LastLog, Members, RaftEvent, Record, Server, Term, Timer, followers::Progress, node::Role,
+    Entry, Index, LastLog, Members, RaftEvent, Record, Server, Term, Timer, followers::Progress, node::Role,
     sessions::Expiry,
 };
 
@@ -197,7 +197,8 @@ impl<S: StateMachine> Server<S> {
     /// Chunks travel one at a time, and entries `max_appends_in_flight` messages at a time. So a follower
     /// that can keep up with the log receives a snapshot while the leader takes about that many. It gets
     /// twice as long, and two more snapshots for the first and the last message. A slower follower could
-    /// never catch up, and must not make the leader's log grow.
+    /// never catch up, and must not make the leader's log grow. Nor does any follower keep more bytes in the
+    /// log than twice the snapshot has, plus eight times `max_bytes_in_flight`.
     pub(crate) fn first_needed(&mut self) -> Index {
         let base = self.log().base();
         let last_snapshot = self.log().snapshot_index();
@@ -206,6 +207,11 @@ impl<S: StateMachine> Server<S> {
         // snapshots in pieces, which are taken more often.
         let patience =
             self.settings.max_appends_in_flight.saturating_add(1).saturating_mul(2 * self.snapshot_rate());
+        let log = &self.persistent.log;
+        let snapshot_bytes = log.snapshot().map_or(0, |snapshot| snapshot.head.bytes);
+        let window = self.settings.max_bytes_in_flight.unwrap_or(usize::MAX);
+        let max_bytes = window.saturating_mul(8).saturating_add(2 * snapshot_bytes);
+        let fits = |after| log.slice(after, applied).iter().map(Entry::weight).sum::<usize>() <= max_bytes;
         let Role::Leader(leadership) = &mut self.role else { return applied };
 
         let mut needed = applied;
@@ -232,7 +238,7 @@ impl<S: StateMachine> Server<S> {
             // Only a follower that has begun a transfer may go several snapshots without gain.
             let limit = if lag.transfer.is_some() { patience } else { 1 };
             let may_catch_up = lag.snapshots_without_gain < limit;
-            if is_close || (may_catch_up && will_have >= base) {
+            if is_close || (may_catch_up && will_have >= base && fits(will_have)) {
                 needed = needed.min(will_have);
             }
         }

@@ -87,8 +87,8 @@ fn a_turn_to_join_ends_only_without_progress() {
     let mut cluster = joining(3);
     let check = |cluster: &mut Cluster| {
         cluster.fire(1, Timer::Resend);
-        cluster.deliver_kind(1, 4, "Ack");
         cluster.detect(&[1, 2, 3]);
+        cluster.deliver_if(|envelope| (envelope.from, envelope.to) != (n(1), n(2)));
         cluster.decided().2
     };
 

@@ -1,7 +1,7 @@
 //! A large state reaches a joining server in pieces, despite lost messages and restarts.
 //!
 //! The whole state of these tests takes eight pieces.
-use synod_chain_replication::{Body, Config, Durable, Epoch, Index, Record, Timer};
+use synod_chain_replication::{Body, Config, Epoch, Index, Record, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::{Durable, weight};
 

@@ -116,7 +116,7 @@ impl<N: Node> LargeValues<N> {
     /// because the requests overwrite them.
     ///
     /// In an eighth of the runs, clients write 500 values, and give each call up after 100 ms. A node may
-    /// hold six times the state for its snapshots, and 96 further values for its log and its queues. More
+    /// hold six times the state for its snapshots, and 128 further values for its log and its queues. More
     /// violates `Bounded Memory`. A node's bytes are those that its `Hash` reads. Shared data counts once.
     #[must_use]
     pub fn bounded_memory(mut self, state_values: usize) -> Self {

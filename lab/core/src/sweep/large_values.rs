@@ -41,8 +41,8 @@ const FLOOD_WRITES: u64 = 500;
 const STATE_COPIES: usize = 6;
 
 /// A node may hold this many values beside its state. Raft's defaults come closest: its leader has up to 64
-/// that are uncommitted, and 16 in the log since the last snapshot.
-const QUEUED_VALUES: usize = 96;
+/// that are uncommitted, 16 in the log since the last snapshot, and 32 before it for a slow follower.
+const QUEUED_VALUES: usize = 128;
 
 impl Options {
     /// Returns the configuration and the nodes' settings of a seed's run with large values, given the

@@ -38,7 +38,7 @@ pub(super) fn a_client_is_no_operator_and_can_be_revoked(mut nodes: Nodes) {
     nodes.prints("kv put stock new --config app.toml --timeout 60s");
     let mut commands = vec!["admin snapshot 1", "admin backup nightly"];
     match nodes.algorithm {
-        "raft" => commands.extend(["admin members remove 3", "call {\"TransferLeadership\":2}"]),
+        "raft" => commands.extend(["admin members remove 3", "call {\"transfer_leadership\":2}"]),
         "multipaxos" => commands.push("admin members remove 3"),
         _ => {}
     }
