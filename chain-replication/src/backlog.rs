@@ -106,6 +106,8 @@ impl<S: StateMachine> Chain<S> {
     /// Ends a period of `Timer::Resend`, and reports any progress of the join to the master. Gives the
     /// transfer up if it has held the chain up without progress for as long as the master would wait.
     pub(crate) fn watch_join(&mut self, has_moved: bool, out: &mut Effects<Self>) {
+        // A server that restarts begins at the first piece, and may do so for ever.
+        let has_moved = has_moved && !self.transfer.as_ref().is_some_and(|transfer| transfer.is_repeating());
         if has_moved && !self.link.has_joined {
             self.send(self.config.master, Body::Received { index: self.acked(), pieces: 0 }, out);
         }

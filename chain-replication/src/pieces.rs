@@ -60,6 +60,11 @@ pub(crate) struct Transfer<S: StateMachine> {
 }
 
 impl<S: StateMachine> Transfer<S> {
+    /// Returns whether a later piece than the current one was sent before.
+    pub(crate) fn is_repeating(&self) -> bool {
+        self.piece.number + 2 < self.starts.len() as u64
+    }
+
     /// Builds piece `number` from the frozen state, and makes it the current piece. `starts` must have an
     /// entry for it.
     fn cut(&mut self, number: u64, out: &Effects<Chain<S>>) {

@@ -105,3 +105,23 @@ fn a_turn_to_join_ends_only_without_progress() {
 fn is_probe(envelope: &Envelope) -> bool {
     matches!(&envelope.message.body, Body::Piece(piece) if piece.number == u64::MAX)
 }
+
+#[test]
+fn a_server_that_keeps_restarting_does_not_hold_the_chain_up() {
+    let mut cluster = joining(2);
+    for _ in 0..6 {
+        round_trip(&mut cluster);
+    }
+    write_until_refused(&mut cluster);
+
+    for _ in 0..20 {
+        cluster.crash(2);
+        cluster.restart(2);
+        for _ in 0..3 {
+            round_trip(&mut cluster);
+            cluster.fire(1, Timer::Resend);
+            cluster.drop_if(is_probe);
+        }
+    }
+    assert!(write_until_refused(&mut cluster) > 10);
+}
