@@ -43,8 +43,17 @@ pub(crate) enum Op<'a> {
 
 impl<'a> Request<'a> {
     pub(crate) fn to_json(self, is_wrapped: bool) -> String {
-        let json = serde_json::to_string(&self).expect("it has numbers and texts");
-        if is_wrapped { format!(r#"{{"Command":{json}}}"#) } else { json }
+        #[derive(Serialize)]
+        enum Wrapped<'a> {
+            Command(Request<'a>),
+        }
+
+        let json = if is_wrapped {
+            serde_json::to_string(&Wrapped::Command(self))
+        } else {
+            serde_json::to_string(&self)
+        };
+        json.expect("it has numbers and texts")
     }
 
     /// Returns the same command for an algorithm that knows only numeric keys, if it has such a form. It

@@ -16,6 +16,7 @@ use tokio_rustls::{
     TlsAcceptor,
     rustls::{
         self, CertificateError, RootCertStore, ServerConfig,
+        client::WebPkiServerVerifier,
         pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject},
         server::{WebPkiClientVerifier, danger::ClientCertVerifier},
     },
@@ -43,12 +44,12 @@ const CALL_PING_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub(crate) struct Tls {
     client: ClientTlsConfig,
-    server_verifier: Arc<ServerVerifier>,
+    server_verifier: Arc<WebPkiServerVerifier>,
     pub(crate) revoked: Revoked,
     pub(crate) acceptor: TlsAcceptor,
     certificate: CertificateDer<'static>,
     pub(crate) validities: Vec<Validity>,
-    /// The files that this was made of, each with its content. `revoked.pem` is empty if it is missing.
+    /// The files that this was made of, each with its content.
     files: Arc<[(PathBuf, Vec<u8>)]>,
 }
 
@@ -95,15 +96,13 @@ impl Tls {
     /// the cluster speaks plaintext.
     fn read(config: &Config, name: &str) -> Result<Option<Tls>, Error> {
         let Some(folder) = &config.certs else { return Ok(None) };
-        let paths = ["ca.pem", &format!("{name}.pem"), &format!("{name}.key"), "revoked.pem"]
-            .map(|it| folder.join(it));
-        let [ca_path, own_path, key_path, revoked_path] = &paths;
+        let paths = ["ca.pem", &format!("{name}.pem"), &format!("{name}.key")].map(|it| folder.join(it));
+        let [ca_path, own_path, key_path] = &paths;
         let read = |path| fs::read(path).map_err(|error| file_error(path, &error.to_string()));
         let ca = read(ca_path)?;
         let own = read(own_path)?;
         let key = read(key_path)?;
-        let revoked_pem = if revoked_path.exists() { read(revoked_path)? } else { Vec::new() };
-        let revoked = Revoked::read(revoked_path, &revoked_pem)?;
+        let revoked = Revoked::read(folder)?;
 
         let authorities = certificates(ca_path, &ca)?;
         let verifier = verifier(&authorities).map_err(|why| file_error(ca_path, &why))?;
@@ -128,12 +127,13 @@ impl Tls {
             .map_err(|error| file_error(key_path, &format!("it is not the certificate's key ({error})")))?;
         server.alpn_protocols = vec![b"h2".to_vec()];
         let client = ClientTlsConfig::new().identity(Identity::from_pem(&own, &key));
-        let server_verifier = ServerVerifier::new(roots(&authorities), revoked.clone())
-            .map_err(|why| file_error(ca_path, &why))?;
-        let files = paths.into_iter().zip([ca, own, key, revoked_pem]).collect();
+        let server_verifier =
+            WebPkiServerVerifier::builder_with_provider(roots(&authorities), provider()).build();
+        let server_verifier = server_verifier.map_err(|why| file_error(ca_path, &why.to_string()))?;
+        let files = paths.into_iter().zip([ca, own, key]).collect();
         Ok(Some(Tls {
             client,
-            server_verifier: Arc::new(server_verifier),
+            server_verifier,
             revoked,
             acceptor: Arc::new(server).into(),
             certificate: chain[0].clone(),
@@ -144,7 +144,7 @@ impl Tls {
 
     /// Says whether the files are still as they were read.
     pub(crate) fn matches_files(&self) -> bool {
-        self.files.iter().all(|(path, content)| fs::read(path).unwrap_or_default() == *content)
+        self.files.iter().all(|(path, content)| fs::read(path).is_ok_and(|now| now == *content))
     }
 
     /// Reads an operator's certificate if this machine has one, and otherwise a client's.
@@ -211,7 +211,8 @@ pub(crate) fn endpoint(
     let endpoint = endpoint.keep_alive_timeout(CALL_PING_TIMEOUT);
     let Some(tls) = tls else { return Ok(endpoint) };
     let client = tls.client.clone().domain_name(config.certified_name(id)).timeout(PING_TIMEOUT);
-    endpoint.tls_config_with_verifier(client, tls.server_verifier.clone()).map_err(refused)
+    let verifier = ServerVerifier { usual: tls.server_verifier.clone(), revoked: tls.revoked.clone() };
+    endpoint.tls_config_with_verifier(client, Arc::new(verifier)).map_err(refused)
 }
 
 /// Opens the connection for a stream of messages. A ping may wait behind a long one for any time, so only

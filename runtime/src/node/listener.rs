@@ -10,7 +10,7 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering::Relaxed},
     },
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
     time::Duration,
 };
 
@@ -45,6 +45,9 @@ use crate::{
 /// The limit on lasting connections to the HTTP pages. Further ones are guests (see `slots.rs`).
 const MAX_SCRAPERS: usize = 16;
 const STREAMS_PER_CONNECTION: u32 = 256;
+/// A connection lets other tasks run after it has read this much. HTTP/2 would otherwise buffer a megabyte on
+/// each of hundreds of connections, before any call can count or refuse its request.
+const BYTES_PER_TURN: usize = 64 << 10;
 pub(super) const MAX_REQUEST_BYTES: usize = 1 << 20;
 
 pub(super) fn bind(address: &str) -> Result<TcpListener, Error> {
@@ -186,7 +189,7 @@ async fn accept(
 
             match outcome {
                 Ok(Ok((socket, remote))) => {
-                    drop(connections.send(Connection { socket, remote, closed }).await)
+                    drop(connections.send(Connection { socket, remote, closed, read_in_turn: 0 }).await)
                 }
                 Ok(Err(error)) => {
                     // A port probe sends nothing, and needs no warning.
@@ -264,6 +267,7 @@ struct Connection {
     remote: Remote,
     /// Becomes ready when the node wants the connection closed, such as a guest that must make room.
     closed: oneshot::Receiver<()>,
+    read_in_turn: usize,
 }
 
 impl Connection {
@@ -282,11 +286,17 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let polled = self.socket(context)?.poll_read(context, buffer);
-        if polled.is_ready() {
-            self.remote.has_sent.store(true, Relaxed);
+        let read_in_turn = std::mem::take(&mut self.read_in_turn);
+        if read_in_turn >= BYTES_PER_TURN {
+            context.waker().wake_by_ref();
+            return Poll::Pending;
         }
-        polled
+
+        let before = buffer.filled().len();
+        ready!(self.socket(context)?.poll_read(context, buffer))?;
+        self.read_in_turn = read_in_turn + buffer.filled().len() - before;
+        self.remote.has_sent.store(true, Relaxed);
+        Poll::Ready(Ok(()))
     }
 }
 

@@ -126,6 +126,7 @@ fn poll_files(
     let at_start = sender.borrow().config.clone();
     let mut config_failed = false;
     let mut tls_failed = false;
+    let mut revoked_failed = false;
     let mut reminders = Vec::new();
     while !sender.is_closed() {
         thread::sleep(POLL_INTERVAL);
@@ -137,6 +138,9 @@ fn poll_files(
         let (config, ignores_config) = ignore_if_invalid(config, &mut config_failed, "addresses");
         let (tls, ignores_certificates) =
             ignore_if_invalid(reread_tls(id, &old), &mut tls_failed, "certificates");
+        // A revocation must not wait for the node's other files, which may be half renewed or revoked too.
+        let revoked = at_start.certs.as_deref().map(Revoked::read).transpose().map_err(|why| why.to_string());
+        let (revoked, ignores_revoked) = ignore_if_invalid(revoked, &mut revoked_failed, "revocations");
         drop(old);
 
         update(sender, |current| {
@@ -146,8 +150,14 @@ fn poll_files(
             // An announced address is valid only for a limited time.
             current.addresses.expire(Instant::now());
             current.tls = tls.or(current.tls.take());
+            if let (Some(tls), Some(revoked)) = (&mut current.tls, revoked)
+                && tls.revoked != revoked
+            {
+                tracing::info!("{id} has read revoked.pem, and refuses {} keys", revoked.count());
+                tls.revoked = revoked;
+            }
             current.ignores_config = ignores_config;
-            current.ignores_certificates = ignores_certificates;
+            current.ignores_certificates = ignores_certificates || ignores_revoked;
         });
 
         let current = sender.borrow().clone();

@@ -144,7 +144,7 @@ impl Services {
         let traced = rpc.extensions().get().copied();
         // A typed client decodes the answer to the algorithm's own Rust type, so the answer need not be JSON.
         let is_typed = self.has_user_types() && rpc.metadata().contains_key(TYPED_CLIENT);
-        let asks_for_read_index = rpc.metadata().contains_key(READ_INDEX);
+        let asks_for_read_index = self.has_user_types() && rpc.metadata().contains_key(READ_INDEX);
 
         let role = Role::of_call(rpc.extensions());
 

@@ -41,7 +41,8 @@ impl EventLoop {
         if leader.is_some_and(|leader| leader != id) {
             return StoreCheck::Fits;
         }
-        if let Some(head) = head.filter(|head| *head != id) {
+        // A client takes a refusal after a redirect for an unknown outcome, so a full server refuses by itself.
+        if let Some(head) = head.filter(|head| *head != id && bytes + growth <= limit) {
             return if is_write() { StoreCheck::AskHead(head) } else { StoreCheck::Fits };
         }
 

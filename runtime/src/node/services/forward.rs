@@ -21,7 +21,7 @@ use crate::{
     client::{CLUSTER, FORCE, FORWARD, NEVER, READ_INDEX, TYPED_CLIENT, WAITED_MS},
     error::reason,
     node::{
-        calls::{CALL_TIMEOUT, MAX_CALLS},
+        calls::{CALL_TIMEOUT, MAX_CALLS, overloaded},
         reload::CurrentConfig,
     },
     tls::{self, Revoked},
@@ -57,7 +57,9 @@ impl Forwarder {
         path: &'static str,
         request: Request<In>,
     ) -> Result<Result<Response<Out>, Status>, String> {
-        let _permit = self.permits.try_acquire().map_err(|_| format!("{MAX_CALLS} forwarded calls wait"))?;
+        let Ok(_permit) = self.permits.try_acquire() else {
+            return Ok(Err(overloaded(leader, "too many forwarded calls wait", None)));
+        };
 
         let config = &current.config;
         // This node's config may override the leader's address, for example with that of a proxy.

@@ -25,7 +25,7 @@ pub(super) fn a_renewal_is_half_done(mut nodes: Nodes) {
     nodes.turn_tls_on();
     let follower = nodes.writer() % 3 + 1;
     nodes.prints("certs --config app.toml");
-    let renewed = read_file(&nodes.folder, &format!("app/n{follower}.pem"));
+    let renewed = read_file(&nodes.folder, format!("app/n{follower}.pem"));
     write_file(&nodes.folder, format!("certs/n{follower}.pem"), renewed);
     nodes.says(follower, "goes on with the certificates that it has");
 
@@ -48,10 +48,12 @@ pub(super) fn a_client_is_no_operator_and_can_be_revoked(mut nodes: Nodes) {
         has(&crate::stderr(&output), "needs an operator's certificate");
     }
 
+    // A renewal that is half done at n1 does not hold the revocation up.
+    write_file(&nodes.folder, "certs/n1.key", "");
     let revoked = read_file(&nodes.folder, "certs/client.pem") + &read_file(&nodes.folder, "certs/n3.pem");
     write_file(&nodes.folder, "certs/revoked.pem", revoked);
-    for id in nodes.all().into_iter().filter(|id| *id != 3) {
-        nodes.says(id, "has read new certificates");
+    for id in [1, 2] {
+        nodes.says(id, "has read revoked.pem");
         let refusal = nodes.fails(&format!("kv get stock --node {id} --config app.toml --timeout 1s"), 10);
         has(&refusal, "the certificate is revoked");
     }
