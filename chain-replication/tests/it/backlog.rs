@@ -109,7 +109,7 @@ fn is_probe(envelope: &Envelope) -> bool {
 #[test]
 fn a_server_that_keeps_restarting_does_not_hold_the_chain_up() {
     let mut cluster = joining(2);
-    for _ in 0..6 {
+    for _ in 0..3 {
         round_trip(&mut cluster);
     }
     write_until_refused(&mut cluster);

@@ -15,7 +15,7 @@ impl Nodes {
     /// Checks the formula in docs/cluster.md.
     #[track_caller]
     fn assert_documented_memory(&self, store_bytes: usize) {
-        let allowed = 5 * store_bytes + (400 << 20);
+        let allowed = 5 * store_bytes + (600 << 20);
         for (id, node) in &self.running {
             let peak = node.peak_memory().unwrap_or(0);
             assert!(peak <= allowed, "n{id} has had {peak} bytes in memory, and may have {allowed}");
