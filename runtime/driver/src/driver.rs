@@ -338,13 +338,9 @@ impl Driver {
         if message.kind() != parcel.kind {
             return Err(format!("it is a {}, but its envelope names another kind", message.kind()));
         }
-        // A whole state is logged at once, and its record takes the place of the message in memory.
+        // A whole state is freed before the node encodes it again for its log.
         let context = parcel.context;
-        if let Cow::Owned(Parcel { payload: mut buffer, .. }) = parcel {
-            buffer.clear();
-            buffer.append(&mut self.effects.frames);
-            self.effects.frames = buffer;
-        }
+        drop(parcel);
 
         // The node fences off a sender that runs on another disk than the cluster has admitted for it, such
         // as one that was replaced.

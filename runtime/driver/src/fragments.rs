@@ -236,12 +236,9 @@ impl Fragments {
                 return Ok(None);
             }
             None if offset == 0 => {
-                // A buffer that grows is copied, which would stall the node and double the memory. The driver
-                // reuses this one for the message's record, which is a little longer.
+                // A buffer that grows is copied, which would stall the node and double the memory.
                 let mut payload = Vec::new();
-                payload
-                    .try_reserve_exact(length as usize + FRAGMENT_BYTES)
-                    .map_err(|error| error.to_string())?;
+                payload.try_reserve_exact(length as usize).map_err(|error| error.to_string())?;
                 Parcel { life: incarnation, sequence, kind: kind.into(), context, payload }
             }
             // This node has restarted since the first fragment, or has missed that. A receipt for zero bytes
