@@ -238,9 +238,9 @@ fn a_client_that_does_not_read_holds_a_bounded_number_of_bytes() {
     // of answers.
     let head = b"\x83\x86\x04\x10/synod.v1.Kv/Get\x01\x01n\x0f\x10\x10application/grpc";
     let get = |stream| [frame(1, 4, stream, head), frame(0, 1, stream, b"\0\0\0\0\x03\x0a\x01k")].concat();
-    let answered = cluster.metric(1, "synod_calls_answered_total");
+    let ended = cluster.metric(1, "synod_call_seconds_count");
     let slow = cluster.connection(1, &(1..400).step_by(2).flat_map(get).collect::<Vec<_>>());
-    until("all are answered", || cluster.metric(1, "synod_calls_answered_total") == answered + 200);
+    until("all are answered or refused", || cluster.metric(1, "synod_call_seconds_count") == ended + 200);
     assert_eq!(cluster.prints("kv get k").len(), 100_001, "another client is served");
     assert_eq!(cluster.metric(1, "synod_unread_answers_bytes") >> 20, 16);
     drop(slow);

@@ -10,6 +10,7 @@ use std::{
 use synod_runtime::{Operation, Outcome};
 
 use super::{Nodes, TIMEOUT, links::Links, slow_links::MEGABYTE, until};
+use crate::nodes::frame;
 
 impl Nodes {
     /// Checks the formula in docs/cluster.md.
@@ -56,9 +57,6 @@ fn read_at_once(port: u16, key: &str, calls: u32) -> io::Result<usize> {
     const WINDOW_UPDATE: u8 = 8;
     const END_STREAM: u8 = 1;
     const END_HEADERS: u8 = 4;
-    let frame = |kind: u8, flags: u8, stream: u32, payload: &[u8]| {
-        [&(payload.len() as u32).to_be_bytes()[1..], &[kind, flags], &stream.to_be_bytes(), payload].concat()
-    };
 
     let mut headers = Vec::new();
     for (name, value) in [(":method", "POST"), (":scheme", "http"), (":path", "/synod.v1.Kv/Get")] {
