@@ -44,8 +44,8 @@ impl Limits {
 
     /// Returns whether a queue of `count` calls with these weights takes one more of `bytes`.
     ///
-    /// Small calls are only counted, which spares them the sum. So many of them have `queued` bytes at most,
-    /// and the whole queue has twice that, plus one call.
+    /// A small call is checked only against the count, which avoids summing the queue. The small calls have
+    /// at most `queued` bytes together, so the whole queue has at most twice that, plus one call.
     pub fn admits(&self, bytes: usize, count: usize, weights: impl Iterator<Item = usize>) -> bool {
         const MAX_CALLS: usize = 4_096;
         count < MAX_CALLS && (bytes <= self.small || weights.sum::<usize>() < self.queued)

@@ -68,7 +68,7 @@ impl Engine<'_> {
     /// too often.
     ///
     /// Faults, new snapshots and each new leader's or chain's repeat of open calls may rightly cost copies.
-    /// So these count only in the last phase, in which all nodes are healed, and only while no call is open.
+    /// Copies therefore count only in the last phase, when all nodes are healed and no call is open.
     pub(crate) fn count_copies(&mut self, from: NodeId, to: NodeId, message: Payload) {
         let Some(max) = self.config.require.max_copies else { return };
         let Some(value_bytes) = self.config.client.value_bytes else { return };

@@ -118,7 +118,7 @@ pub trait Machine {
     /// Parses a client's request, in JSON, for [`submit`](Machine::submit).
     ///
     /// # Errors
-    /// It is not a request of this algorithm.
+    /// The text is not a request of this algorithm.
     fn decode(&self, request: &str) -> Result<DecodedRequest, String>;
 
     /// Says whether a request changes the cluster itself, such as its members.

@@ -113,7 +113,7 @@ pub(super) enum Unreceived {
 }
 
 impl RequestBudget {
-    /// So many bytes of each request are not counted. The limit on calls bounds those.
+    /// The first 16 KiB of a request are not counted, because the limit on open calls bounds them.
     const SHORT_BYTES: usize = 16 << 10;
     const MAX_BYTES: usize = 64 << 20;
 

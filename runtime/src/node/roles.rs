@@ -1,4 +1,4 @@
-//! What the other end of a connection may do. Its certificate decides that.
+//! A connection's certificate decides whether it may only use the cluster, or also administer it.
 use hyper::http::Extensions;
 use synod_protocol::NodeId;
 use tonic::Status;

@@ -86,7 +86,7 @@ fn is_in_share(seed: u64, share: f64) -> bool {
     picked_below(position + 1) > picked_below(position)
 }
 
-/// What a run tests besides progress. Its algorithm must have promised that.
+/// A run may test one more promise besides progress, if its algorithm has made it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Plain,

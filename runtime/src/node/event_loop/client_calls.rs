@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// What `store_limit` says of a call.
+/// A call is checked against `store_limit` before the algorithm sees it, with one of these results.
 enum StoreCheck {
     Fits,
     /// This is a write, and only the head of the chain knows whether it fits.
