@@ -23,6 +23,7 @@ mod basic_raft;
 #[allow(dead_code, reason = "the slow tests use the other bugs")]
 mod toy;
 
+mod actors;
 mod correct;
 mod derives;
 mod kept;
