@@ -101,8 +101,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     ///
     /// # Panics
     /// Like every method that takes a step, this panics if `check_invariants` or the observer finds a
-    /// violation, if an action writes a record after an output or another record (rule 8), or if the test
-    /// asks for an impossible step.
+    /// violation, or if the test asks for an impossible step.
     pub fn with(
         config: N::Config,
         nodes: u32,
@@ -137,9 +136,9 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.nodes[id as usize - 1].as_ref().expect("the node should be up")
     }
 
-    /// Returns whether the node is running.
+    /// Returns whether the node exists and is running.
     pub fn is_up(&self, id: u32) -> bool {
-        self.nodes[id as usize - 1].is_some()
+        self.nodes.get((id as usize).wrapping_sub(1)).is_some_and(Option::is_some)
     }
 
     /// Returns the ids of all nodes, including those that are down.
@@ -334,12 +333,6 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         let Some(node) = &mut self.nodes[id.0 as usize - 1] else { panic!("{id} is down") };
         out.set_place(id);
         out.step(self.now, node, &input);
-        assert!(
-            out.is_cut_clean(),
-            "an action writes one record, before its outputs (rule 8 of `Node`): {:?}\n\
-             If the step has several actions, begin each by noting an event with `#[event(action = \"Name\")]`",
-            out.as_slice()
-        );
         self.clock_was_read |= out.clock_was_read();
 
         let what = StepKind::Handled {

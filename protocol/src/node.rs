@@ -144,8 +144,7 @@ pub trait Node: Value + Sized {
     ///
     /// The search tells clusters apart by each node's role, and by the numbers in which it lags behind
     /// another. It tells steps apart by the kind of their input, how stale their message was, the kinds of
-    /// their effects, and how the view changed. The model checker's walks tell clusters apart in the same
-    /// way.
+    /// their effects, and how the view changed.
     fn view(&self) -> Self::View;
 
     // ---- Optional members ----

@@ -1,5 +1,5 @@
 //! Summarises a `Node::View`, the part of its state that a node shows to observers, without knowing its type.
-//! The simulator's and the model checker's walks thus notice a new role or term with no code from the user.
+//! The simulator's walks thus notice a new role or term with no code from the user.
 //!
 //! A derived `Hash` visits the fields in order. It passes an enum's variant as an `isize`, and each number as
 //! an integer of its own.
