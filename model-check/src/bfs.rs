@@ -8,13 +8,12 @@
 //! Only [`Frontier`] depends on the algorithm. The set of visited states is not generic, so it is compiled
 //! once.
 use std::{
-    collections::hash_map::Entry,
+    collections::{VecDeque, hash_map::Entry},
     mem,
     sync::{
         Mutex,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
-    vec,
 };
 
 use synod_protocol::Node;
@@ -24,7 +23,7 @@ use crate::{
     engine::{Counts, GoalPath, Progress, SearchResult},
     memo::ByDigest,
     paths::{Edge, Tree},
-    threads::{lock, on_threads},
+    threads::{Padded, lock, on_threads, worker},
 };
 
 /// The transition that first reached a state.
@@ -50,28 +49,30 @@ const CHUNK: usize = 256;
 /// All states that were found so far, by their fingerprints.
 pub(crate) struct Visited<'a> {
     /// A hash map from fingerprint to origin, in shards so that threads rarely share a lock.
-    origins: Vec<Mutex<ByDigest<Origin>>>,
+    origins: Vec<Padded<ByDigest<Origin>>>,
     generated: AtomicU64,
     unique: AtomicU64,
     /// The states of this level that violate a property.
     violating: Mutex<Vec<u64>>,
     /// The coverage goals reached so far, as bits, each with the transition that first reached it.
     goal_paths: Mutex<Vec<(u64, Origin)>>,
+    /// The bits of the goals that earlier levels have reached.
+    earlier_goals: AtomicU64,
     stop: AtomicBool,
     limits: &'a Limits,
     progress: &'a Progress<'a>,
 }
 
-/// Runs between two levels, on the calling thread, and returns whether the search should continue.
-pub(crate) type AfterLevel<'a> = dyn FnMut(Counts) -> bool + 'a;
-
 /// The states of a level, and their successors.
 trait Level: Sync {
     /// Expands states until none is left or the search stops. Each thread calls this.
     fn expand(&self, level: u16);
-    /// Goes on to the next level. Returns how many states are still to be expanded, including those that a
+    /// Goes on to the next level. Returns whether any state is still to be expanded, including those that a
     /// stopped search has left behind.
-    fn advance(&self) -> usize;
+    fn advance(&self) -> bool;
+    /// Returns the indices of the actions that lead through the states with these fingerprints, and then to the
+    /// coverage goal with this bit, if there is one.
+    fn actions_along(&self, fingerprints: &[u64], goal: Option<u64>) -> Vec<usize>;
 }
 
 /// Explores all reachable states, within the limits. The monitor `W` checks each step, and a state carries
@@ -81,137 +82,183 @@ pub(crate) fn explore<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
     threads: usize,
     visited: &Visited<'_>,
-    after_level: &mut AfterLevel<'_>,
 ) -> SearchResult {
-    let frontier = Frontier { cluster, visited, current: Mutex::default(), next: Mutex::default() };
+    let queues = || (0..threads.max(1)).map(|_| Padded::default()).collect();
+    let frontier = Frontier { cluster, visited, current: queues(), next: queues() };
+
     let mut first = Vec::new();
-    frontier.add_if_new(Origin { parent: 0, action: 0, level: 0 }, cluster.start.clone(), &mut first);
-    *lock(&frontier.next) = first;
-    visited.explore(threads, &frontier, after_level)
+    frontier.add_if_new(Origin { parent: 0, action: 0, level: 0 }, &cluster.start, &mut first);
+    visited.unique.store(1, Ordering::Relaxed);
+    lock(&frontier.next[0].0).push_back(first);
+    visited.explore(threads, &frontier)
 }
 
+/// Some states with their fingerprints.
+type Chunk<N, W> = Vec<(u64, State<N, W>)>;
+
+/// Each thread has its own queues, because the parts of its states come from its own caches.
 struct Frontier<'a, N: Node, W> {
     cluster: &'a Cluster<N, W>,
     visited: &'a Visited<'a>,
     /// The unexpanded states of this level.
-    current: Mutex<vec::IntoIter<(u64, State<N, W>)>>,
-    next: Mutex<Vec<(u64, State<N, W>)>>,
+    current: Vec<Padded<VecDeque<Chunk<N, W>>>>,
+    next: Vec<Padded<VecDeque<Chunk<N, W>>>>,
 }
 
 impl<N: Node, W: Watch<N>> Frontier<'_, N, W> {
-    /// Takes the next states of this level, in order.
-    fn chunk(&self) -> Vec<(u64, State<N, W>)> {
-        let mut chunk = Vec::with_capacity(CHUNK);
-        let mut current = lock(&self.current);
-        while chunk.len() < CHUNK
-            && let Some(state) = current.next()
-        {
-            chunk.push(state);
+    /// Takes this thread's next states, or else the last ones of another thread.
+    fn take_chunk(&self) -> Option<Chunk<N, W>> {
+        if let Some(own) = lock(&self.current[worker()].0).pop_front() {
+            return Some(own);
         }
-        chunk
+
+        let mut stolen = self.current.iter().find_map(|Padded(queue)| lock(queue).pop_back())?;
+        for (_, state) in &mut stolen {
+            state.unshare();
+        }
+        Some(stolen)
     }
 
-    fn add_if_new(&self, origin: Origin, state: State<N, W>, next: &mut Vec<(u64, State<N, W>)>) {
-        let fingerprint = state.fingerprint();
-        if self.visited.visit(fingerprint, origin, state.reached_goals, state.violation.is_some()) {
-            next.push((fingerprint, state));
+    /// Queues a copy of the state if it is new and violates nothing. Returns whether it is new.
+    fn add_if_new(&self, origin: Origin, state: &State<N, W>, next: &mut Chunk<N, W>) -> bool {
+        let fingerprint = self.cluster.fingerprint(state);
+        self.visited.record_goals(state.reached_goals, origin);
+        if !self.visited.visit(fingerprint, origin) {
+            return false;
         }
+
+        if state.violation.is_some() {
+            lock(&self.visited.violating).push(fingerprint);
+        } else {
+            next.push((fingerprint, state.clone()));
+        }
+        true
     }
 }
 
 impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
     fn expand(&self, level: u16) {
+        let cluster = self.cluster;
+        let Padded(queue) = &self.next[worker()];
         let mut next = Vec::new();
         let mut actions: Vec<Action<N>> = Vec::new();
-        while !self.visited.stop.load(Ordering::Relaxed) {
-            let chunk = self.chunk();
-            if chunk.is_empty() {
-                break;
-            }
+        // Most successors are known already, so they are all built in this one place.
+        let mut after = cluster.start.clone();
 
-            let mut generated = 0;
+        while !self.visited.stop.load(Ordering::Relaxed)
+            && let Some(chunk) = self.take_chunk()
+        {
+            let (mut generated, mut unique) = (0, 0);
             for (parent, state) in chunk {
-                self.cluster.enabled(&state, &mut actions);
+                cluster.enabled(&state, &mut actions);
                 for (action, index) in actions.drain(..).zip(0_u16..) {
-                    let Some(after) = self.cluster.successor(&state, action) else { continue };
-                    generated += 1;
-                    self.add_if_new(Origin { parent, action: index, level }, after, &mut next);
+                    let origin = Origin { parent, action: index, level };
+                    if let Some(goals) = cluster.skipped(&state, &action) {
+                        self.visited.record_goals(goals, origin);
+                        continue;
+                    }
+
+                    after.reset_to(&state);
+                    if cluster.advance(&mut after, &action) {
+                        generated += 1;
+                        unique += u64::from(self.add_if_new(origin, &after, &mut next));
+                    }
+                    if next.len() == CHUNK {
+                        lock(queue).push_back(mem::replace(&mut next, Vec::with_capacity(CHUNK)));
+                    }
                 }
             }
-            self.visited.count(generated, level);
+            self.visited.count(generated, unique, level);
         }
-
-        let mut all = lock(&self.next);
-        // A single thread's states are not copied, because a level may be larger than the free memory.
-        if all.is_empty() {
-            *all = next;
-        } else {
-            all.append(&mut next);
-        }
+        lock(queue).push_back(next);
     }
 
-    fn advance(&self) -> usize {
-        let mut current = lock(&self.current);
-        let mut next = lock(&self.next);
-        let left = current.len();
-        *current = mem::take(&mut *next).into_iter();
-        left + current.len()
+    fn advance(&self) -> bool {
+        let mut has_states = false;
+        for (Padded(current), Padded(next)) in self.current.iter().zip(&self.next) {
+            let mut current = lock(current);
+            current.append(&mut lock(next));
+            current.retain(|chunk| !chunk.is_empty());
+            has_states |= !current.is_empty();
+        }
+        has_states
+    }
+
+    // The stored indices cannot be used: under symmetry, they may be those of a renamed state.
+    fn actions_along(&self, fingerprints: &[u64], goal: Option<u64>) -> Vec<usize> {
+        let cluster = self.cluster;
+        let find_action = |state: &State<N, W>, is_wanted: &dyn Fn(&State<N, W>) -> bool| {
+            let mut actions = Vec::new();
+            cluster.enabled(state, &mut actions);
+            actions.iter().enumerate().find_map(|(index, action)| {
+                Some((index, cluster.after(state, action).filter(|after| is_wanted(after))?))
+            })
+        };
+
+        let mut indices = Vec::new();
+        let mut state = cluster.start.clone();
+        for fingerprint in fingerprints {
+            // A nondeterministic node may have reached a different state this time.
+            let Some((index, after)) =
+                find_action(&state, &|after| cluster.fingerprint(after) == *fingerprint)
+            else {
+                return indices;
+            };
+            indices.push(index);
+            state = after;
+        }
+
+        let last = goal.and_then(|bit| find_action(&state, &|after| after.reached_goals & bit != 0));
+        indices.extend(last.map(|(index, _)| index));
+        indices
     }
 }
 
 impl<'a> Visited<'a> {
     pub(crate) fn new(limits: &'a Limits, progress: &'a Progress<'a>) -> Self {
         Visited {
-            origins: (0..SHARDS).map(|_| Mutex::default()).collect(),
+            origins: (0..SHARDS).map(|_| Padded::default()).collect(),
             generated: AtomicU64::new(1),
             unique: AtomicU64::new(0),
             violating: Mutex::default(),
             goal_paths: Mutex::default(),
+            earlier_goals: AtomicU64::new(0),
             stop: AtomicBool::new(false),
             limits,
             progress,
         }
     }
 
-    fn explore(
-        &self,
-        threads: usize,
-        frontier: &dyn Level,
-        after_level: &mut AfterLevel<'_>,
-    ) -> SearchResult {
+    fn explore(&self, threads: usize, frontier: &dyn Level) -> SearchResult {
         let mut level = 0_u16;
         let (violating_path, is_exhausted) = loop {
-            let waiting = frontier.advance();
+            let has_states = frontier.advance();
 
             // The least fingerprint decides among equally short violations. It covers the violation's
             // message, so a reworded message can make the search report another of them.
             let violating = lock(&self.violating).iter().min().copied();
             if let Some(violating) = violating {
-                break (Some(self.path_to(violating)), false);
+                break (Some(frontier.actions_along(&self.path_to(violating), None)), false);
             }
 
             let is_too_deep = self.limits.depth.is_some_and(|deepest| u64::from(level) >= deepest);
             let is_over = is_too_deep || self.stop.load(Ordering::Relaxed) || level == u16::MAX;
-            if waiting == 0 || is_over {
-                break (None, waiting == 0);
+            if !has_states || is_over {
+                break (None, !has_states);
             }
 
             level += 1;
-            if !after_level(self.counts(level.into())) {
-                break (None, false);
-            }
+            let goals = lock(&self.goal_paths).iter().fold(0, |goals, (bit, _)| goals | bit);
+            self.earlier_goals.store(goals, Ordering::Relaxed);
             on_threads(threads, &|| frontier.expand(level));
         };
 
-        let goal_paths = mem::take(&mut *lock(&self.goal_paths)).into_iter();
-        let mut goal_paths: Vec<GoalPath> = goal_paths
-            .map(|(bit, origin)| GoalPath {
-                bit,
-                depth: origin.level.into(),
-                action_indices: self.path_through(origin),
-            })
-            .collect();
-        goal_paths.sort_unstable_by_key(|first| first.bit);
+        let mut goal_paths = Vec::new();
+        for &(bit, Origin { parent, level, .. }) in &*lock(&self.goal_paths) {
+            // No action leads to the first state.
+            let action_indices = frontier.actions_along(&self.path_to(parent), (level > 0).then_some(bit));
+            goal_paths.push(GoalPath { bit, depth: level.into(), action_indices });
+        }
 
         // The last level of a complete search is empty.
         let depth = u64::from(level.saturating_sub(u16::from(is_exhausted)));
@@ -221,7 +268,7 @@ impl<'a> Visited<'a> {
     /// Returns the search tree: the parent and action that first reached each state.
     pub(crate) fn into_tree(self) -> Tree {
         let mut edges = Vec::new();
-        for origins in &self.origins {
+        for Padded(origins) in &self.origins {
             for (&state, &Origin { parent, action, level }) in &*lock(origins) {
                 if level > 0 {
                     edges.push(Edge { parent, action, state });
@@ -238,8 +285,9 @@ impl<'a> Visited<'a> {
     }
 
     /// Adds the states that one chunk generated to the counts.
-    fn count(&self, generated: u64, level: u16) {
+    fn count(&self, generated: u64, unique: u64, level: u16) {
         self.generated.fetch_add(generated, Ordering::Relaxed);
+        self.unique.fetch_add(unique, Ordering::Relaxed);
         let counts = self.counts(level.into());
         let should_continue = (self.progress)(counts);
         if !should_continue || self.limits.states.is_some_and(|max| counts.unique >= max) {
@@ -247,37 +295,38 @@ impl<'a> Visited<'a> {
         }
     }
 
-    /// Records how a state was reached, and returns whether it is new and free of violations.
-    fn visit(&self, fingerprint: u64, origin: Origin, reached_goals: u64, has_violation: bool) -> bool {
-        if reached_goals != 0 {
-            self.record_goals(reached_goals, origin);
-        }
-
-        match lock(&self.origins[fingerprint as usize % SHARDS]).entry(fingerprint) {
+    /// Records how a state was reached, and returns whether it is new.
+    fn visit(&self, fingerprint: u64, origin: Origin) -> bool {
+        match lock(self.shard_of(fingerprint)).entry(fingerprint) {
             Entry::Vacant(entry) => {
                 entry.insert(origin);
+                true
             }
             Entry::Occupied(mut entry) => {
-                let visited = entry.get_mut();
-                if origin.is_before(visited) {
-                    *visited = origin;
+                if origin.is_before(entry.get()) {
+                    entry.insert(origin);
                 }
-                return false;
+                false
             }
         }
+    }
 
-        self.unique.fetch_add(1, Ordering::Relaxed);
-        if has_violation {
-            lock(&self.violating).push(fingerprint);
-        }
-        !has_violation
+    fn shard_of(&self, fingerprint: u64) -> &Mutex<ByDigest<Origin>> {
+        // The hash table uses the low bits for its bucket and the top bits for its tag, so shards use the
+        // middle.
+        &self.origins[(fingerprint >> 32) as usize % SHARDS].0
     }
 
     /// Keeps the first transition to each coverage goal. `reached_goals` has one bit for each goal that this
     /// transition reached.
     fn record_goals(&self, reached_goals: u64, origin: Origin) {
+        let new_goals = reached_goals & !self.earlier_goals.load(Ordering::Relaxed);
+        if new_goals == 0 {
+            return;
+        }
+
         let mut goal_paths = lock(&self.goal_paths);
-        for bit in (0..u64::BITS).map(|bit| 1 << bit).filter(|bit| reached_goals & bit != 0) {
+        for bit in (0..u64::BITS).map(|bit| 1 << bit).filter(|bit| new_goals & bit != 0) {
             match goal_paths.iter_mut().find(|(goal, _)| *goal == bit) {
                 None => goal_paths.push((bit, origin)),
                 // Keep the least transition of a level, so that the number of threads does not matter.
@@ -287,27 +336,17 @@ impl<'a> Visited<'a> {
         }
     }
 
-    /// Returns the action indices of the path that ends with this transition.
-    fn path_through(&self, step: Origin) -> Vec<usize> {
-        let mut action_indices = self.path_to(step.parent);
-        // The first state has no step that leads to it.
-        if step.level > 0 {
-            action_indices.push(usize::from(step.action));
-        }
-        action_indices
-    }
-
-    /// Returns the action indices of the path from the initial state to this one.
-    fn path_to(&self, fingerprint: u64) -> Vec<usize> {
-        let mut action_indices = Vec::new();
+    /// Returns the fingerprints of the states after the initial one, up to this one.
+    fn path_to(&self, fingerprint: u64) -> Vec<u64> {
+        let mut path = Vec::new();
         let mut at = fingerprint;
-        while let Some(origin) = lock(&self.origins[at as usize % SHARDS]).get(&at).copied()
+        while let Some(origin) = lock(self.shard_of(at)).get(&at).copied()
             && origin.level > 0
         {
-            action_indices.push(usize::from(origin.action));
+            path.push(at);
             at = origin.parent;
         }
-        action_indices.reverse();
-        action_indices
+        path.reverse();
+        path
     }
 }

@@ -1,8 +1,7 @@
 //! Limits on the faults, timers and requests of a model check.
 //!
 //! A message that is never delivered is effectively lost, and costs nothing. The budget still has explicit
-//! drops, because they make a counterexample easier to read, and because `Watch::settled` can distinguish the
-//! two.
+//! drops, for connections and for the properties that need an empty network.
 use std::{fmt, str::FromStr};
 
 use thiserror::Error;
@@ -63,13 +62,10 @@ impl Budget {
     }
 
     /// Packs all limits into one number.
-    pub(crate) fn packed(mut self) -> u64 {
-        self.parts_mut().iter().fold(0, |packed, part| packed << 8 | u64::from(**part))
-    }
-
-    /// Returns the sum of all limits.
-    pub(crate) fn total(self) -> u32 {
-        self.parts().iter().map(|(_, limit)| u32::from(*limit)).sum()
+    #[inline]
+    pub(crate) fn packed(self) -> u64 {
+        let Budget { crashes, drops, duplicates, timers, requests, retries } = self;
+        u64::from_be_bytes([0, 0, crashes, drops, duplicates, timers, requests, retries])
     }
 
     /// Overrides the limits that the text names, such as `crashes=1,timers=3`.

@@ -116,14 +116,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         outcomes
     }
 
-    /// Turns branching on if any step has made a choice, also in a walk with the larger budget, and otherwise
-    /// off. Returns whether it is on.
+    /// Turns branching on if any step has made a choice, and otherwise off. Returns whether it is on.
     pub(crate) fn branch_if_needed(&self) -> bool {
-        let clusters = [Some(self), self.further.as_deref()].into_iter().flatten();
-        let is_needed = clusters.clone().any(|cluster| cluster.has_met_choice.load(Ordering::Relaxed));
-        for cluster in clusters {
-            cluster.branches_on_choices.store(is_needed, Ordering::Relaxed);
-        }
+        let is_needed = self.has_met_choice.load(Ordering::Relaxed);
+        self.branches_on_choices.store(is_needed, Ordering::Relaxed);
         is_needed
     }
 
@@ -143,10 +139,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return;
         }
 
+        let mut after = state.clone();
         for action in actions.split_off(from) {
             let has_step = !matches!(action, Action::Drop { .. } | Action::Crash { .. });
-            let after = if has_step { self.apply(state, action.clone()) } else { None };
-            match after.and_then(|after| after.choosing).as_deref() {
+            after.reset_to(state);
+            let has_effect = has_step && self.apply(&mut after, &action);
+            match after.choosing.as_deref().filter(|_| has_effect) {
                 Some(Choosing::Open(node, alternatives))
                     if actions.len() + alternatives.len() <= MAX_ACTIONS =>
                 {

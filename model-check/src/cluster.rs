@@ -14,21 +14,26 @@ use std::{
 use synod_protocol::{Answer, Caller, ClientId, Digest, Input, Node, NodeId, Place, Shared, Violation};
 
 use crate::{
-    Action, Coverage, FaultModel, Promise, Scope, State, Symmetry, Views, WalkPlan, Watch,
+    Action, Coverage, FaultModel, Promise, Scope, State, Symmetry, Views, Watch,
     choices::Choosing,
     conditions::Conditions,
     connections,
+    crash::Change,
     history::Guarantee,
     memo::Memo,
     network::{Content, InFlight, Packet},
     properties::Properties,
     server::Server,
+    skip::Reductions,
     step::{StepResult, WatchResult},
+    symmetry::Group,
 };
 use synod_protocol_harness::panics::install_hook as silence_node_panics;
 
 /// The property that is violated when a node panics.
 pub const ASSERTION: &str = Violation::ASSERTION;
+/// The name of [`ASSERTION`] in a list of the properties that hold.
+pub const NO_ASSERTION_FAILS: &str = "no assertion of a node fails";
 /// The property that is violated when equal inputs give different results (rule 7 of the contract).
 pub(crate) const DOES_NOT_REPEAT: &str = "Steps are deterministic";
 /// The property that is violated when a node reads a clock that the model lacks (rule 4 of the contract).
@@ -86,12 +91,9 @@ pub struct Cluster<N: Node, W> {
     pub(crate) properties: Properties,
     /// The properties that are evaluated on each state.
     pub(crate) conditions: Conditions<N>,
-    /// The random walks that accompany a breadth-first search.
-    pub(crate) walk_plan: Option<WalkPlan>,
+    pub(crate) reductions: Reductions,
     /// The coverage goal to which a check returns a path.
     pub(crate) wanted_goal: Option<&'static str>,
-    /// A copy of this cluster with a larger budget. Random walks explore it, and the search does not.
-    pub(crate) further: Option<Arc<Cluster<N, W>>>,
     /// Whether stateright does the breadth-first search.
     #[cfg(feature = "stateright")]
     pub(crate) uses_stateright: bool,
@@ -110,10 +112,11 @@ pub struct Cluster<N: Node, W> {
     pub(crate) has_watch: bool,
     /// The cached verdicts of the promise on histories.
     history_cache: Memo<Option<Arc<Violation>>>,
-    /// The cached results of syncing some of a server's records.
-    pub(crate) synced: Memo<Shared<Server<N>>>,
+    /// The cached results of each `Change` of a server.
+    pub(crate) change_cache: Memo<Shared<Server<N>>>,
     /// Permutes the nodes, if they are symmetric.
     pub(crate) symmetry: Option<Symmetry<N, W>>,
+    pub(crate) group: Group<N>,
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
@@ -142,9 +145,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let mut cluster = Cluster {
             coverage: Arc::new(Coverage::new(scope.scripts.len())),
             conditions: Conditions::default(),
-            walk_plan: None,
+            reductions: Reductions::default(),
             wanted_goal: None,
-            further: None,
             #[cfg(feature = "stateright")]
             uses_stateright: false,
             notices: connections::notices(&scope),
@@ -162,12 +164,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             properties,
             reached_goals: AtomicU64::new(0),
             placeholder_disk,
-            step_cache: Memo::new(),
-            watch_cache: Memo::new(),
+            step_cache: Memo::large(),
+            watch_cache: Memo::small(),
             has_watch: TypeId::of::<W>() != TypeId::of::<()>(),
-            history_cache: Memo::new(),
-            synced: Memo::new(),
+            history_cache: Memo::large(),
+            change_cache: Memo::large(),
             symmetry: None,
+            group: Group::of(Vec::new()),
         };
         cluster.build_initial_states();
         cluster
@@ -184,7 +187,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.properties.always.push(HISTORIES_ARE_DECIDED);
 
         // The opening has been played already, and its verdicts are cached.
-        self.history_cache = Memo::new();
+        self.history_cache = Memo::large();
         if let Some(why) = self.coverage.undecided() {
             self.start.violation = self.start.violation.take().or(violated(HISTORIES_ARE_DECIDED, why));
         }
@@ -333,67 +336,84 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
     }
 
-    /// Returns the state after this action, or `None` if the action changes nothing.
-    #[inline(never)]
-    pub(crate) fn successor(&self, before: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
-        let trail = before.trail.as_ref().map(|trail| trail.followed_by(action.clone()));
-        let mut state = self.apply(before, action)?;
-        state.trail = trail;
-        self.evaluate(&mut state);
-        Some(state)
+    /// Returns the state to which a search goes on after this action. There is none if the action changes
+    /// nothing, or is [skipped](crate::skip).
+    pub(crate) fn successor(&self, before: &State<N, W>, action: &Action<N>) -> Option<State<N, W>> {
+        if self.skipped(before, action).is_some() { None } else { self.after(before, action) }
     }
 
-    /// Takes an action as [`successor`](Self::successor) does, but does not evaluate the [`Conditions`].
+    /// Returns the state after this action, or `None` if the action changes nothing.
     #[inline(never)]
-    pub(crate) fn apply(&self, before: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
+    pub(crate) fn after(&self, before: &State<N, W>, action: &Action<N>) -> Option<State<N, W>> {
         let mut state = before.clone();
+        self.advance(&mut state, action).then_some(state)
+    }
+
+    /// Takes an action, and evaluates the [`Conditions`] in the new state. Returns `false` if the action is
+    /// impossible or changes nothing, and the state is then of no further use.
+    #[inline(never)]
+    pub(crate) fn advance(&self, state: &mut State<N, W>, action: &Action<N>) -> bool {
+        let trail = state.trail.as_ref().map(|trail| trail.followed_by(action.clone()));
+        if !self.apply(state, action) {
+            return false;
+        }
+        state.trail = trail;
+        self.evaluate(state);
+        true
+    }
+
+    /// Takes an action as [`advance`](Self::advance) does, but evaluates no [`Conditions`].
+    #[inline(never)]
+    pub(crate) fn apply(&self, state: &mut State<N, W>, action: &Action<N>) -> bool {
         state.reached_goals = 0;
 
-        let has_effect = match action {
+        let has_effect = match *action {
             Action::Start { place: index, .. } => {
-                return self.starts.get(index).map(|(_, start)| start.clone());
+                let Some((_, start)) = self.starts.get(index) else { return false };
+                state.reset_to(start);
+                return true;
             }
-            Action::Choosing { action, values, .. } => {
+            Action::Choosing { ref action, ref values, .. } => {
                 // The inner action runs with these results for its node's random choices.
-                state.choosing = Some(Arc::new(Choosing::Dictated(values)));
-                return self.apply(&state, *action);
+                state.choosing = Some(Arc::new(Choosing::Dictated(values.clone())));
+                return self.apply(state, action);
             }
-            Action::Deliver { packet, again } => self.deliver(&mut state, &packet, again),
+            Action::Deliver { ref packet, again } => self.deliver(state, packet, again),
             // Only an opening drops a packet of a connection.
-            Action::Drop { packet } if self.connection(&packet).is_some() => {
-                state.network.contains(&packet) && self.break_connection(&mut state, &packet)
+            Action::Drop { ref packet } if self.connection(packet).is_some() => {
+                state.network.contains(packet) && self.break_connection(state, packet)
             }
-            Action::Drop { packet } => {
+            Action::Drop { ref packet } => {
                 state.budget_left.drops -= 1;
                 state.reached_goals |= goal::DROPPED;
-                self.take_packet(&mut state, &packet).is_some()
+                self.take_packet(state, packet).is_some()
             }
             Action::Fire { node, timer } => {
-                state.budget_left.timers = state.budget_left.timers.checked_sub(1)?;
-                self.handle(&mut state, node, &Input::Timer(timer))
+                let Some(timers_left) = state.budget_left.timers.checked_sub(1) else { return false };
+                state.budget_left.timers = timers_left;
+                self.handle(state, node, &Input::Timer(timer))
             }
-            Action::Call { script, via } => self.call(&mut state, script, via),
+            Action::Call { script, via } => self.call(state, script, via),
             Action::Retry { script, via } => {
-                state.budget_left.retries = state.budget_left.retries.checked_sub(1)?;
+                let Some(retries_left) = state.budget_left.retries.checked_sub(1) else { return false };
+                state.budget_left.retries = retries_left;
                 state.reached_goals |= goal::RETRIED;
-                self.send_current_request(&mut state, script, via)
+                self.send_current_request(state, script, via)
             }
-            Action::Crash { node, lose, unsent } => self.crash(&mut state, node, lose, unsent),
+            Action::Crash { node, lose, unsent } => self.crash(state, node, lose, unsent),
             Action::Boot { node } => {
                 state.reached_goals |= goal::RESTARTED;
                 if self.has_connections() {
-                    self.reconnect(&mut state, node);
+                    self.reconnect(state, node);
                 }
-                self.boot(&mut state, node);
+                self.boot(state, node);
                 true
             }
         };
-        if !has_effect {
-            return None;
+        if has_effect {
+            self.check_quiescent(state);
         }
-
-        self.check_quiescent(&mut state);
-        Some(state)
+        has_effect
     }
 
     /// Follows a path from the initial state. Each index is that of an action among those of the state that
@@ -407,7 +427,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             // A nondeterministic node may have reached a different state this time.
             let Some(action) = actions.get(*index).cloned() else { break };
             actions.clear();
-            let Some(after) = self.successor(&state, action.clone()) else { break };
+            let Some(after) = self.after(&state, &action) else { break };
             path.push(action);
             state = after;
         }
@@ -427,15 +447,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             state.network.mark_sent(sender, flight.awaited_records, flight.send_order);
             if flight.awaited_records > 0 {
                 let server = &mut state.servers[sender.0 as usize - 1];
-                let hash_seed = 7;
-                let mut cache_key = Digest::new(hash_seed);
-                (&*server, flight.awaited_records).hash(&mut cache_key);
-                let synced = self.synced.get_or_insert_with(cache_key.finish(), || {
-                    let mut synced = Server::clone(server);
-                    synced.sync(flight.awaited_records as usize);
-                    Shared::new(synced)
-                });
-                *server = synced;
+                *server = self.changed(server, Change::Sync(flight.awaited_records));
             }
         }
         Some(flight)
@@ -457,7 +469,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         match (&packet.content, packet.to) {
             (Content::Input(input), Place::Node(to)) => {
-                // A delivery counts even if the node stays the same: the packet is gone, and the records that
+                // The state changes even if the node stays the same: the packet is gone, and the records that
                 // it waited for are durable.
                 self.step(state, to, Some(input), packet.digest());
             }

@@ -1,10 +1,12 @@
 //! [`ClusterView`] shows one state to the closures that users write as properties.
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
 use synod_protocol::{Input, Node, NodeId, Place, Shared};
 
 use crate::{
     Call, Content, Packet, Scope, State,
     history::{Client, History},
-    network::Network,
+    network::{InFlight, Network},
     server::Server,
 };
 
@@ -16,12 +18,23 @@ pub struct ClusterView<'a, N: Node> {
     network: &'a Network<N>,
     clients: &'a [Client],
     history: &'a History<N>,
+    has_shown_network: AtomicBool,
 }
 
 impl<'a, N: Node> ClusterView<'a, N> {
     pub(crate) fn new<W>(scope: &'a Scope<N>, state: &'a State<N, W>) -> Self {
         let State { servers, network, clients, history, .. } = state;
-        ClusterView { scope, servers, network, clients, history }
+        ClusterView { scope, servers, network, clients, history, has_shown_network: false.into() }
+    }
+
+    /// Returns whether a property has looked at the network, and may thus need a [skipped](crate::skip) state.
+    pub(crate) fn has_shown_network(&self) -> bool {
+        self.has_shown_network.load(Relaxed)
+    }
+
+    fn flights(&self) -> impl Iterator<Item = &'a InFlight<N>> {
+        self.has_shown_network.store(true, Relaxed);
+        self.network.iter()
     }
 
     /// Returns a node, or `None` if it is down, is Byzantine or does not exist.
@@ -38,7 +51,7 @@ impl<'a, N: Node> ClusterView<'a, N> {
     /// Returns each copy of each packet in flight, including those that still wait for their sender's fsync.
     /// The model sends neither redirects nor responses that no client awaits.
     pub fn packets(&self) -> impl Iterator<Item = &'a Packet<N>> {
-        self.network.iter().flat_map(|flight| std::iter::repeat_n(&*flight.packet, flight.copies as usize))
+        self.flights().flat_map(|flight| std::iter::repeat_n(&*flight.packet, flight.copies as usize))
     }
 
     /// Returns the sender, the receiver and the content of those [packets](Self::packets) that are messages
@@ -54,7 +67,7 @@ impl<'a, N: Node> ClusterView<'a, N> {
     /// down.
     pub fn is_quiescent(&self) -> bool {
         let is_down = |id: NodeId| !self.servers[id.0 as usize - 1].is_up();
-        self.network.iter().all(|flight| matches!(flight.packet.to, Place::Node(id) if is_down(id)))
+        self.flights().all(|flight| matches!(flight.packet.to, Place::Node(id) if is_down(id)))
     }
 
     /// Returns the calls so far, including the open ones. Their times order a call against a return, but

@@ -3,10 +3,10 @@
 //!
 //! A violation becomes part of the state, so every engine finds it, including those of stateright.
 use std::{
-    fmt,
+    array, fmt,
     hash::{Hash, Hasher},
     panic::AssertUnwindSafe,
-    sync::{Arc, Mutex, atomic::Ordering},
+    sync::{Arc, atomic::Ordering},
 };
 
 use synod_protocol::{Digest, Node, Nodes, StatelessCheck, Violation};
@@ -14,8 +14,8 @@ use synod_protocol::{Digest, Node, Nodes, StatelessCheck, Violation};
 use crate::{
     Action, Cluster, ClusterView, State, Watch,
     cluster::{ASSERTION, goal, violated},
-    memo::Memo,
-    threads::lock,
+    memo::{CACHES, Memo},
+    threads::{Padded, lock, worker},
 };
 use synod_protocol_harness::panics::{Panic, catch_node_panic};
 
@@ -52,8 +52,8 @@ pub(crate) struct Conditions<N: Node> {
     /// The verdicts of the invariants, by the digest of all nodes. Most states differ from an earlier one
     /// only in their network.
     invariant_cache: Memo<Option<Arc<Violation>>>,
-    /// Each thread takes a buffer from this pool while it evaluates the invariants.
-    buffers: Mutex<Vec<NodeBuffer<N>>>,
+    /// Each thread has a buffer in which it evaluates the invariants.
+    buffers: [Padded<NodeBuffer<N>>; CACHES],
     /// The user's properties, each with its bit if it is a goal.
     properties: Vec<(StateProperty<N>, u64)>,
     path_check: Option<AssertUnwindSafe<Replay<N>>>,
@@ -76,8 +76,8 @@ impl<N: Node> Default for Conditions<N> {
     fn default() -> Self {
         Conditions {
             invariants: Vec::new(),
-            invariant_cache: Memo::new(),
-            buffers: Mutex::default(),
+            invariant_cache: Memo::small(),
+            buffers: array::from_fn(|_| Padded(NodeBuffer { nodes: Vec::new(), digests: Vec::new() }.into())),
             properties: Vec::new(),
             path_check: None,
             recovery: None,
@@ -96,11 +96,16 @@ impl<N: Node> Conditions<N> {
         self.recovery.is_some()
     }
 
+    pub(crate) fn replays_paths(&self) -> bool {
+        self.path_check.is_some() || self.recovery.is_some()
+    }
+
+    pub(crate) fn has_users_properties(&self) -> bool {
+        !self.properties.is_empty()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
-        self.invariants.is_empty()
-            && self.properties.is_empty()
-            && self.path_check.is_none()
-            && self.recovery.is_none()
+        self.invariants.is_empty() && !self.has_users_properties() && !self.replays_paths()
     }
 }
 
@@ -215,7 +220,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub fn with_recovery(mut self, names: &[&'static str], max_down: usize, replay: Replay<N>) -> Self {
         self.properties.always.extend(names);
         self.conditions.recovery =
-            Some(RecoveryCheck { replay: AssertUnwindSafe(replay), max_down, cache: Memo::new() });
+            Some(RecoveryCheck { replay: AssertUnwindSafe(replay), max_down, cache: Memo::large() });
         self.start.trail = Some(Trail(None));
         self.with_start_evaluated()
     }
@@ -236,7 +241,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     #[inline(never)]
     pub(crate) fn evaluate(&self, state: &mut State<N, W>) {
         self.check_invariants(state);
-        if !self.conditions.properties.is_empty() {
+        self.probe_settled(state);
+        if self.conditions.has_users_properties() {
             self.check_properties(state);
         }
 
@@ -246,10 +252,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             state.violation = on_path.map(Arc::new).or_else(|| self.failure_to_recover(state, trail));
         }
 
+        self.note_goals(state.reached_goals);
+    }
+
+    pub(crate) fn note_goals(&self, goals: u64) {
         // All threads share this word, so it is written only when a goal is reached for the first time.
-        if state.reached_goals != 0 && state.reached_goals & !self.reached_goals.load(Ordering::Relaxed) != 0
-        {
-            self.reached_goals.fetch_or(state.reached_goals, Ordering::Relaxed);
+        if goals & !self.reached_goals.load(Ordering::Relaxed) != 0 {
+            self.reached_goals.fetch_or(goals, Ordering::Relaxed);
         }
     }
 
@@ -258,7 +267,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return;
         }
 
-        let mut key = Digest::new(0);
+        let mut key = const { Digest::new(0) };
         for server in &state.servers {
             key.word(server.digest());
         }
@@ -271,10 +280,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     fn violated_invariant(&self, state: &State<N, W>) -> Option<Arc<Violation>> {
         // The invariants need the nodes in one slice. A reused buffer saves cloning those that have not
         // changed.
-        let size = state.servers.len();
-        let pooled = lock(&self.conditions.buffers).pop();
-        let mut buffer =
-            pooled.unwrap_or_else(|| NodeBuffer { nodes: vec![None; size], digests: vec![0; size] });
+        let mut buffer = lock(&self.conditions.buffers[worker() % CACHES].0);
+        buffer.nodes.resize(state.servers.len(), None);
+        buffer.digests.resize(state.servers.len(), 0);
         for (index, server) in state.servers.iter().enumerate() {
             if buffer.digests[index] != server.digest() {
                 buffer.digests[index] = server.digest();
@@ -293,7 +301,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 }
             }
         }
-        lock(&self.conditions.buffers).push(buffer);
         None
     }
 
@@ -304,9 +311,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
 
             let view = ClusterView::new(&self.scope, state);
+            let result = catch_node_panic(|| property.predicate.0(&view));
+            if view.has_shown_network() {
+                self.reductions.give_up(&self.reductions.skips);
+            }
+
             // A false predicate is a violation only for an invariant. A goal may still be reached in another
             // state.
-            match catch_node_panic(|| property.predicate.0(&view)) {
+            match result {
                 Ok(true) => state.reached_goals |= bit,
                 Ok(false) if property.is_goal => {}
                 Ok(false) => {

@@ -1,7 +1,7 @@
 //! [`Coverage`] counts what a search has exercised, so that a report claims no more than that.
 use std::sync::{
     Arc, Mutex,
-    atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering::Relaxed},
+    atomic::{AtomicBool, AtomicU8, Ordering::Relaxed},
 };
 
 use synod_protocol::Node;
@@ -12,9 +12,6 @@ use crate::{Cluster, threads::lock};
 #[derive(Debug, Default)]
 pub struct Coverage {
     calls_made: Vec<AtomicU8>,
-    pub(crate) walk_steps: AtomicU64,
-    pub(crate) further_steps: AtomicU64,
-    pub(crate) has_failed_further: AtomicBool,
     pub(crate) has_endless_walk: AtomicBool,
     has_tried_recovery: AtomicBool,
     has_left_nodes_down: AtomicBool,
@@ -57,22 +54,7 @@ impl Coverage {
         self.calls_made[client].load(Relaxed).into()
     }
 
-    /// Returns the steps of the random walks that accompanied the search, within its budget.
-    pub fn walk_steps(&self) -> u64 {
-        self.walk_steps.load(Relaxed)
-    }
-
-    /// Returns the steps of the random walks with the larger budget.
-    pub fn further_steps(&self) -> u64 {
-        self.further_steps.load(Relaxed)
-    }
-
-    /// Returns whether the counterexample is from a walk with the larger budget.
-    pub fn has_failed_further(&self) -> bool {
-        self.has_failed_further.load(Relaxed)
-    }
-
-    /// Returns whether a walk still had actions when it reached its maximum length.
+    /// Returns whether a check of recovery has met a path on which the messages seem never to stop.
     pub fn has_endless_walk(&self) -> bool {
         self.has_endless_walk.load(Relaxed)
     }

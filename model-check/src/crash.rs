@@ -7,7 +7,9 @@
 //! * `Records` chooses only how many unsynced records are lost.
 //! * `Both` also chooses how many outputs stay unsent.
 //! * `One` cuts the node's sequence of records and outputs at a single point.
-use synod_protocol::{Node, NodeId, Place, Shared};
+use std::hash::{Hash, Hasher};
+
+use synod_protocol::{Digest, Node, NodeId, Place, Shared};
 
 use crate::{
     Action, Cluster, CrashModel, State, WHOLE_DISK, Watch, cluster::goal, network::InFlight, server::Server,
@@ -63,11 +65,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let Some(kept_records) = (server.unsynced.len() as u32).checked_sub(lose) else { return false };
         let Some(crashes_left) = state.budget_left.crashes.checked_sub(1) else { return false };
 
-        // The records that survive the crash are durable from now on.
-        let mut crashed = Server::down(server.disk.clone(), server.wipes);
-        crashed.unsynced = server.unsynced[..kept_records as usize].to_vec();
-        crashed.sync(kept_records as usize);
-        state.servers[index] = Shared::new(crashed);
+        state.servers[index] = self.changed(server, Change::Crash(kept_records));
         self.cut_off_outputs(state, node, kept_records, unsent);
 
         state.budget_left.crashes = crashes_left;
@@ -108,13 +106,41 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     fn discard_disks(&self, state: &mut State<N, W>) {
         state.network.mark_all_sent();
         for server in state.servers.iter_mut().filter(|server| server.is_up()) {
-            let mut diskless = Server::clone(server);
-            diskless.unsynced.clear();
-            // No node boots from these disks again, so they all share one dummy value.
-            diskless.disk = self.placeholder_disk.clone();
-            *server = Shared::new(diskless);
+            *server = self.changed(server, Change::DiscardDisk);
         }
     }
+
+    /// Returns the server after a change. The result is cached, so that states share it.
+    pub(crate) fn changed(&self, server: &Shared<Server<N>>, change: Change) -> Shared<Server<N>> {
+        let mut key = const { Digest::new(7) };
+        (server, change).hash(&mut key);
+        self.change_cache.get_or_insert_with(key.finish(), || {
+            let mut after = Server::clone(server);
+            match change {
+                Change::Sync(records) => after.sync(records as usize),
+                Change::Crash(kept_records) => {
+                    after.sync(kept_records as usize);
+                    after = Server::down(after.disk, after.wipes);
+                }
+                Change::DiscardDisk => {
+                    after.unsynced.clear();
+                    // No node boots from these disks again, so they all share one dummy value.
+                    after.disk = self.placeholder_disk.clone();
+                }
+            }
+            Shared::new(after)
+        })
+    }
+}
+
+/// A change of a server in which its node takes no step.
+#[derive(Clone, Copy, Hash)]
+pub(crate) enum Change {
+    /// This many records become durable.
+    Sync(u32),
+    /// This many records become durable, and all else is lost.
+    Crash(u32),
+    DiscardDisk,
 }
 
 /// Lists the possible crashes as pairs of lost records and unsent outputs. The node has `unsynced_records` to

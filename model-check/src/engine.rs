@@ -13,11 +13,10 @@ use thiserror::Error;
 #[cfg(feature = "stateright")]
 use crate::with_stateright::{self, Order};
 use crate::{
-    Action, Cluster, CrashModel, Watch, bfs,
+    Action, Cluster, State, Watch, bfs,
     choices::TOO_MANY_CHOICES,
     cluster::{DOES_NOT_REPEAT, READS_THE_CLOCK},
     erased::AnyState,
-    interleaved,
     paths::{self, PathChecker, ViolatingPath},
     simulation,
 };
@@ -25,14 +24,14 @@ use crate::{
 /// The search strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Engine {
-    /// Breadth-first search, which finds a shortest counterexample.
+    /// Breadth-first search, which finds a shortest counterexample. It uses the cluster's
+    /// [symmetry](Cluster::with_symmetry) if that holds.
     Bfs,
     /// stateright's depth-first search, which finds deep violations sooner, but not by a shortest path. With
-    /// `symmetry`, states that differ only in node ids count once; no other engine supports that. It needs
-    /// the feature `stateright`.
+    /// `symmetry`, states that differ only in node ids count once. It needs the feature `stateright`.
     Dfs {
         /// This needs a cluster [with a symmetry](Cluster::with_symmetry), whose crashes choose only the lost
-        /// records ([`CrashModel::Records`]).
+        /// records ([`CrashModel::Records`](crate::CrashModel::Records)).
         symmetry: bool,
     },
     /// Random walks from the initial state to a terminal one. They are never exhaustive.
@@ -76,6 +75,8 @@ pub struct Checked<N: Node> {
     /// Whether every state within the budget was explored. This holds if neither a violation nor a limit
     /// ended the check.
     pub is_exhausted: bool,
+    /// Whether states that differ only in their node ids were counted once.
+    pub has_used_symmetry: bool,
     /// `None` proves the invariants only if the search `is_exhausted`.
     pub counterexample: Option<Counterexample<N>>,
     /// The names of the invariants.
@@ -123,12 +124,12 @@ pub enum CheckError {
     /// it out.
     #[error("symmetry: this algorithm distinguishes its nodes by their ids; check it without symmetry")]
     NoSymmetry,
-    /// The search is to use symmetry, which only [`CrashModel::Records`] allows.
+    /// The search is to use symmetry, which only `CrashModel::Records` allows.
     #[error(
         "symmetry: in this scope a crash cuts a node's outputs in sending order, which depends on the receivers' ids; check it without symmetry"
     )]
     OutputsInOrder,
-    /// The declared symmetry does not hold for the action with this description.
+    /// The declared symmetry does not hold for the step with this description.
     #[error("symmetry: `{0}` has a different result when the nodes are renamed; check without symmetry")]
     TellsNodesApart(String),
     /// [`Engine::Dfs`] needs the feature `stateright`.
@@ -142,10 +143,6 @@ pub enum CheckError {
         "{0}; the checker tries every one: check a smaller cluster, or choose among the candidates instead of drawing until one fits"
     )]
     TooManyChoices(String),
-    /// No check returns this, because the model has [links like TCP](Node::reconnected). The variant remains
-    /// for programs that match on it.
-    #[error("this algorithm asks for links like TCP (`Node::reconnected`)")]
-    NeedsConnections,
     /// The invariants are an observer of runs, and the nodes have a clock bound.
     #[error(
         "the model checker cannot check the invariants of runs for nodes with a clock bound (`Node::clock_bound`): test them with a sweep, or write them as a `Watch` and implement `Explored`"
@@ -184,6 +181,61 @@ pub(crate) fn does_not_repeat() -> Violation {
     )
 }
 
+/// Symmetry costs time in proportion to the number of permutations, so larger clusters use it only on request.
+const MAX_SYMMETRIC_NODES: u32 = 5;
+
+/// Searches breadth first. `path_checker` then gets a path to each state.
+fn breadth_first<N: Node, W: Watch<N>>(
+    cluster: &Cluster<N, W>,
+    threads: usize,
+    limits: &Limits,
+    progress: &Progress<'_>,
+    path_checker: Option<&mut PathChecker<'_, N>>,
+) -> (SearchResult, Option<ViolatingPath<N>>) {
+    let visited = bfs::Visited::new(limits, progress);
+    let searched = bfs::explore(cluster, threads, &visited);
+    let failed_path = match path_checker {
+        Some(checker) if searched.path.is_none() => {
+            paths::check_each_path(cluster, &visited.into_tree(), checker)
+        }
+        _ => None,
+    };
+    (searched, failed_path)
+}
+
+/// Searches for a violation, and starts again whenever the search has had to change its model.
+pub(crate) fn search_to_the_end<N: Node, W: Watch<N>>(
+    cluster: &Arc<Cluster<N, W>>,
+    engine: Engine,
+    threads: usize,
+    limits: &Limits,
+    progress: &Progress<'_>,
+    mut path_checker: Option<&mut PathChecker<'_, N>>,
+) -> Result<(SearchResult, Option<ViolatingPath<N>>), CheckError> {
+    let began = Instant::now();
+    let must_restart = &cluster.reductions.must_restart;
+    let should_continue = |counts| {
+        !must_restart.load(Ordering::Relaxed)
+            && progress(counts)
+            && limits.time.is_none_or(|max| began.elapsed() < max)
+    };
+
+    loop {
+        // Branching over the nodes' random choices is slow, so it is off until a node makes one, which ends the
+        // attempt.
+        let has_branched = cluster.branch_if_needed();
+        must_restart.store(false, Ordering::Relaxed);
+        let found = search(cluster, engine, threads, limits, &should_continue, path_checker.as_deref_mut())?;
+
+        if let (Engine::Dfs { .. }, Some(step)) = (engine, cluster.group.counterexample.get()) {
+            return Err(CheckError::TellsNodesApart(step.clone()));
+        }
+        if !must_restart.load(Ordering::Relaxed) && cluster.branch_if_needed() == has_branched {
+            return Ok(found);
+        }
+    }
+}
+
 /// Searches for a violation with this engine.
 fn search<N: Node, W: Watch<N>>(
     cluster: &Arc<Cluster<N, W>>,
@@ -200,43 +252,36 @@ fn search<N: Node, W: Watch<N>>(
         (Engine::Bfs, None) if cluster.uses_stateright => {
             let (properties, threads) = (cluster.properties.clone(), 1);
             Ok((
-                with_stateright::search(start(), properties, Order::BreadthFirst, threads, limits, progress)?,
+                with_stateright::search(start(), properties, Order::BreadthFirst, threads, limits, progress),
                 None,
             ))
         }
-        (Engine::Bfs, path_checker) => {
-            Ok(interleaved::search(cluster, threads, limits, progress, path_checker))
-        }
+        (Engine::Bfs, path_checker) => Ok(breadth_first(cluster, threads, limits, progress, path_checker)),
         (Engine::Simulation { seed }, None) => {
             Ok((simulation::search(&start(), seed, threads, limits, progress), None))
         }
         (Engine::Simulation { seed }, Some(path_checker)) => {
             let mut failed_walk = None;
-            let mut walks = paths::WalkReplayer::default();
             let searched =
                 simulation::search_checking_paths(&start(), seed, limits, progress, &mut |action_indices| {
-                    failed_walk = walks.check(cluster, action_indices, path_checker);
+                    let (actions, _) = cluster.replay(action_indices);
+                    let failure = path_checker(0, &actions);
+                    failed_walk = failure.map(|(length, violation)| (violation, actions[..length].to_vec()));
                     failed_walk.is_none()
                 });
             Ok((searched, failed_walk))
         }
         #[cfg(feature = "stateright")]
-        (Engine::Dfs { symmetry }, path_checker) => {
+        (Engine::Dfs { .. }, path_checker) => {
             let properties = cluster.properties.clone();
-            let mut searched = with_stateright::search(
-                start(),
-                properties,
-                Order::DepthFirst { symmetry },
-                threads,
-                limits,
-                progress,
-            )?;
+            let mut searched =
+                with_stateright::search(start(), properties, Order::DepthFirst, threads, limits, progress);
             if path_checker.is_none() || searched.path.is_some() {
                 return Ok((searched, None));
             }
 
             // stateright keeps no paths, so a second search finds them.
-            let (second, failed_path) = interleaved::search(cluster, threads, limits, progress, path_checker);
+            let (second, failed_path) = breadth_first(cluster, threads, limits, progress, path_checker);
             searched.is_exhausted &= second.is_exhausted;
             Ok((searched, failed_path))
         }
@@ -297,27 +342,22 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Runs the search, and replays its paths to build the result.
     fn run_check(
-        self,
+        mut self,
         engine: Engine,
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
-        mut path_checker: Option<&mut PathChecker<'_, N>>,
+        path_checker: Option<&mut PathChecker<'_, N>>,
     ) -> Result<Checked<N>, CheckError> {
-        self.require_checkable(engine)?;
+        self.prepare(engine, path_checker.is_some())?;
         let cluster = Arc::new(self);
-        let began = Instant::now();
-        let should_continue =
-            |counts| progress(counts) && limits.time.is_none_or(|max| began.elapsed() < max);
+        let (found, path_violation) =
+            search_to_the_end(&cluster, engine, threads, limits, progress, path_checker)?;
 
-        // Branching over the nodes' random choices is slow, so it is off until a node makes one. That ends
-        // the first attempt, and the second one branches.
-        let has_branched = cluster.branch_if_needed();
-        let mut attempt =
-            || search(&cluster, engine, threads, limits, &should_continue, path_checker.as_deref_mut());
-        let (mut found, mut path_violation) = attempt()?;
-        if !has_branched && cluster.branch_if_needed() {
-            (found, path_violation) = attempt()?;
+        // Recovery is tried only from quiescent states, so it is not checked on a path that has none.
+        if cluster.conditions.has_recovery() && found.path.is_none() {
+            let start = AnyState::new(&cluster, State { trail: None, ..cluster.start.clone() });
+            cluster.coverage.has_endless_walk.store(simulation::has_endless_walk(&start), Ordering::Relaxed);
         }
 
         let with_opening = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
@@ -354,6 +394,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         Ok(Checked {
             counts: found.counts,
             is_exhausted: found.is_exhausted && failure.is_none(),
+            has_used_symmetry: cluster.reductions.uses_symmetry.load(Ordering::Relaxed),
             counterexample: failure
                 .map(|(violation, path)| Counterexample { violation, actions: with_opening(path) }),
             always: cluster.properties.always.clone(),
@@ -362,49 +403,27 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         })
     }
 
-    /// Rejects, before the search begins, a node or a scope that the model or the engine does not support.
-    fn require_checkable(&self, engine: Engine) -> Result<(), CheckError> {
+    /// Rejects a scope that the model or the engine does not support, and chooses the reductions.
+    pub(crate) fn prepare(&mut self, engine: Engine, has_path_checker: bool) -> Result<(), CheckError> {
         // Byzantine nodes that are to corrupt messages need a function that does so.
         self.scope.liars.check_mutator().map_err(CheckError::Liars)?;
 
-        if cfg!(feature = "stateright") && engine == (Engine::Dfs { symmetry: true }) {
-            self.require_symmetry()?;
+        let may_reduce = !has_path_checker && !self.reductions.are_forbidden;
+        // No test of the symmetry calls `Watch::quiet` or `Watch::disk_lost`.
+        let is_tested = !(W::JUDGES_QUIET_STATES || (self.has_watch && self.faults.wipes > 0));
+        match engine {
+            Engine::Dfs { symmetry: true } if has_path_checker => return Err(CheckError::NoSymmetry),
+            Engine::Dfs { symmetry: true } if cfg!(feature = "stateright") => self.use_symmetry()?,
+            Engine::Bfs if may_reduce && is_tested && self.scope.nodes <= MAX_SYMMETRIC_NODES => {
+                // Without a symmetry, the search visits all states.
+                let _ = self.use_symmetry();
+            }
+            _ => {}
         }
+
+        // The first state may be the only one in which a property looks at the network.
+        self.skip_if(may_reduce);
+        self.evaluate(&mut self.start.clone());
         Ok(())
-    }
-
-    fn require_symmetry(&self) -> Result<(), CheckError> {
-        let crash_model = self.scope.cursors;
-        match (&self.symmetry, crash_model) {
-            (None, _) => Err(CheckError::NoSymmetry),
-            // A user's property may refer to a particular node id, and a renamed state has no path for a path
-            // check to replay.
-            _ if !self.conditions.is_empty() => Err(CheckError::NoSymmetry),
-            (Some(_), CrashModel::Records) => Ok(()),
-            (Some(_), _) => Err(CheckError::OutputsInOrder),
-        }
-    }
-
-    /// Serves stateright's Explorer, a web view of the states and actions, on this address until the process
-    /// ends.
-    ///
-    /// # Panics
-    /// Panics if it cannot listen on the address.
-    #[cfg(feature = "stateright")]
-    pub fn explore(self, address: impl std::net::ToSocketAddrs) {
-        let addresses: Vec<_> = address.to_socket_addrs().expect("the address should resolve").collect();
-        let cluster = Arc::new(self);
-        let mut start = cluster.start.clone();
-        // As in the result of a check, the goals that the opening has reached count.
-        start.reached_goals = cluster.reached_goals.load(Ordering::Relaxed);
-        let start = AnyState::new(&cluster, start);
-
-        // A call of the opening may return without any budget for requests.
-        let mut properties = cluster.properties.clone();
-        let call_returned = crate::properties::CALL_RETURNED;
-        if !cluster.scope.scripts.is_empty() && !properties.sometimes.contains(&call_returned) {
-            properties.sometimes.push(call_returned);
-        }
-        with_stateright::serve(start, properties, &addresses);
     }
 }

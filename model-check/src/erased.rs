@@ -2,10 +2,9 @@
 //! stateright's searches are compiled once instead of once for each algorithm.
 use std::sync::{Arc, OnceLock};
 
-use synod_protocol::{Node, NodeId, Place, Violation, view_summary::ViewSummary};
+use synod_protocol::{Node, NodeId, Place, Violation};
 
-use crate::{Action, Budget, Cluster, State, Watch};
-use synod_protocol_harness::panics::catch_node_panic;
+use crate::{Action, Cluster, State, Watch};
 
 /// The kinds of action that a random walk tells apart.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,26 +36,25 @@ pub(crate) struct Move {
 pub(crate) trait Explorable: Send + Sync {
     fn violation(&self) -> Option<&Violation>;
     fn nodes(&self) -> u32;
-    fn budget_left(&self) -> Budget;
     /// Returns how many records a crash of this node could lose.
     fn unsynced_records(&self, node: NodeId) -> usize;
-    fn view_summary(&self, node: NodeId) -> ViewSummary;
+    #[cfg_attr(not(feature = "stateright"), expect(dead_code, reason = "walks remember no states"))]
+    fn fingerprint(&self) -> u64;
+    #[cfg_attr(not(feature = "stateright"), expect(dead_code, reason = "walks ask for the moves"))]
+    fn action_count(&self) -> usize;
     /// Returns the enabled actions.
     fn moves(&self) -> Vec<Move>;
     /// Returns the state after an action, or `None` if the action changes nothing.
     fn successor(&self, index: usize) -> Option<AnyState>;
-    /// Returns the further operations that only stateright needs.
-    #[cfg(feature = "stateright")]
-    fn details(&self) -> &dyn crate::with_stateright::Details;
 }
 
 /// A state, together with its cluster.
 #[derive(Clone)]
 pub(crate) struct AnyState(pub(crate) Arc<dyn Explorable>);
 
-pub(crate) struct ClusterState<N: Node, W> {
-    pub(crate) cluster: Arc<Cluster<N, W>>,
-    pub(crate) state: State<N, W>,
+struct ClusterState<N: Node, W> {
+    cluster: Arc<Cluster<N, W>>,
+    state: State<N, W>,
     /// The enabled actions, computed on first use.
     actions: OnceLock<Vec<Action<N>>>,
 }
@@ -69,7 +67,7 @@ impl AnyState {
 }
 
 impl<N: Node, W: Watch<N>> ClusterState<N, W> {
-    pub(crate) fn enabled(&self) -> &[Action<N>] {
+    fn enabled(&self) -> &[Action<N>] {
         self.actions.get_or_init(|| {
             let mut actions = Vec::new();
             self.cluster.enabled(&self.state, &mut actions);
@@ -106,18 +104,16 @@ impl<N: Node, W: Watch<N>> Explorable for ClusterState<N, W> {
         self.cluster.scope.nodes
     }
 
-    fn budget_left(&self) -> Budget {
-        self.state.budget_left
-    }
-
     fn unsynced_records(&self, node: NodeId) -> usize {
         self.state.servers[node.0 as usize - 1].unsynced.len()
     }
 
-    fn view_summary(&self, node: NodeId) -> ViewSummary {
-        let Some(node) = self.state.node(node) else { return ViewSummary::default() };
-        // The view only guides the walks, so the verdict must not depend on a panic in it.
-        catch_node_panic(|| ViewSummary::of(&node.view())).unwrap_or_default()
+    fn fingerprint(&self) -> u64 {
+        self.cluster.fingerprint(&self.state)
+    }
+
+    fn action_count(&self) -> usize {
+        self.enabled().len()
     }
 
     fn moves(&self) -> Vec<Move> {
@@ -130,12 +126,7 @@ impl<N: Node, W: Watch<N>> Explorable for ClusterState<N, W> {
     }
 
     fn successor(&self, index: usize) -> Option<AnyState> {
-        let after = self.cluster.successor(&self.state, self.enabled()[index].clone())?;
+        let after = self.cluster.successor(&self.state, &self.enabled()[index])?;
         Some(AnyState::new(&self.cluster, after))
-    }
-
-    #[cfg(feature = "stateright")]
-    fn details(&self) -> &dyn crate::with_stateright::Details {
-        self
     }
 }

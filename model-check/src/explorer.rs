@@ -9,6 +9,8 @@ use crate::{
     views::{Section, with_changes},
 };
 
+mod server;
+
 /// One action, as a row of the sequence diagram.
 pub(crate) struct Event {
     /// The lane on which the action happens.

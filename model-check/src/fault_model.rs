@@ -60,9 +60,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if faults.wipes > 0 {
             self.properties.sometimes.push((LOST_A_DISK, LOST_A_DISK_BIT));
         }
-        if !faults.is_symmetric() {
-            self.symmetry = None;
-        }
         self.faults = faults;
         self
     }

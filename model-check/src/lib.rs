@@ -45,7 +45,7 @@
 //! # With and without stateright
 //!
 //! Breadth-first search and random walks are this crate's own. The feature `stateright`, which is on by
-//! default, adds the depth-first search, symmetry and the Explorer of
+//! default, adds the depth-first search and the Explorer of
 //! [stateright](https://www.stateright.rs), and makes a [`Cluster`] a `stateright::Model`. Without it
 //! [`Engine::Dfs`] returns an error.
 //!
@@ -85,14 +85,15 @@
 //! # State space reductions, and why they are sound
 //!
 //! 1. *The network is a multiset in the order of digests.* Ordinary links keep no order (rule 5).
-//! 2. *Timers and requests without effect are pruned, but deliveries never are.* A delivery removes the
-//!    packet, and makes the records that it waited for durable.
+//! 2. *Timers and requests without effect are pruned.* So are drops and ignored deliveries, unless something
+//!    can tell that their packets stay in flight. `src/skip.rs` has the argument.
 //! 3. *Among equal packets, only the one that waits for the fewest records is delivered.* Every state that
 //!    another copy leads to is also reachable through this one.
 //! 4. *Redirects, and responses that no client awaits, are not sent.* A client may try any node at any time.
 //! 5. *The history keeps only the order between calls and returns.* Linearizability needs no more.
 //! 6. *After the last crash of the budget, the disks of nodes that are up are forgotten*: no node will boot
 //!    from them.
+//! 7. *States that differ only in node ids count once*, if the algorithm declares a [`Symmetry`].
 #![warn(missing_docs)]
 
 mod budget;
@@ -105,7 +106,7 @@ mod watch;
 pub use watch::{Moment, Search, Seen, Watch};
 
 mod cluster;
-pub use cluster::{ASSERTION, Cluster};
+pub use cluster::{ASSERTION, Cluster, NO_ASSERTION_FAILS};
 mod opening;
 mod step;
 mod clock;
@@ -131,6 +132,7 @@ pub use history::{Call, Promise};
 
 mod memo;
 mod threads;
+mod skip;
 mod symmetry;
 pub use symmetry::Symmetry;
 
@@ -158,14 +160,7 @@ mod bfs;
 mod erased;
 mod walks;
 mod simulation;
-mod guided;
-mod shrink;
-mod interleaved;
-#[doc(hidden)]
-pub use interleaved::WalkPlan;
 mod paths;
 pub use paths::PathChecker;
-#[cfg(feature = "stateright")]
-mod symmetry_core;
 #[cfg(feature = "stateright")]
 mod with_stateright;

@@ -1,21 +1,22 @@
-//! `Memo`, a sharded cache that the model checker's threads share.
+//! `Memo`, the cache of the model checker.
 //!
 //! Nodes take the same few steps in millions of states of a cluster, so the results of those steps are
-//! cached.
+//! cached. Each thread has its own results. Shared ones would be computed only once, but then every new state
+//! would change reference counts that another core holds.
 use std::{
     collections::HashMap,
     fmt,
     hash::{BuildHasherDefault, Hasher},
-    sync::Mutex,
 };
 
-use crate::threads::lock;
+use crate::threads::{Padded, lock, worker};
 
 /// An identity hasher, for keys that are already digests.
 #[derive(Default)]
 pub(crate) struct IdentityHasher(u64);
 
 impl Hasher for IdentityHasher {
+    #[inline]
     fn finish(&self) -> u64 {
         self.0
     }
@@ -24,6 +25,7 @@ impl Hasher for IdentityHasher {
             self.0 = self.0 << 8 | u64::from(*byte);
         }
     }
+    #[inline]
     fn write_u64(&mut self, word: u64) {
         self.0 = word;
     }
@@ -34,11 +36,13 @@ pub(crate) type ByDigest<T> = HashMap<u64, T, BuildHasherDefault<IdentityHasher>
 /// Caches the results of a pure function by the digest of its arguments. It evicts entries when it grows too
 /// large, which affects only speed.
 pub(crate) struct Memo<T> {
-    shards: Vec<Mutex<Shard<T>>>,
+    caches: Vec<Padded<Cache<T>>>,
+    /// The number of results at which a thread's cache is cleared.
+    capacity: usize,
 }
 
 /// The hash table holds indices into `values`, so that its code is compiled once for all value types.
-struct Shard<T> {
+struct Cache<T> {
     indices: Indices,
     values: Vec<T>,
 }
@@ -46,10 +50,8 @@ struct Shard<T> {
 #[derive(Default)]
 struct Indices(ByDigest<u32>);
 
-const SHARDS: usize = 64;
-/// The capacity of one shard. All shards together hold a quarter of a million results, such as a node's next
-/// state and outputs.
-const MAX_PER_SHARD: usize = 4_096;
+/// Further threads share the caches of the first ones.
+pub(crate) const CACHES: usize = 16;
 
 impl Indices {
     fn get(&self, key: u64) -> Option<usize> {
@@ -66,19 +68,28 @@ impl Indices {
 }
 
 impl<T: Clone> Memo<T> {
-    pub(crate) fn new() -> Self {
-        let mut shards = Vec::with_capacity(SHARDS);
-        while shards.len() < SHARDS {
-            shards.push(Mutex::new(Shard { indices: Indices::default(), values: Vec::new() }));
+    /// Creates a cache for results that recur throughout a search, such as the steps of one node.
+    pub(crate) fn large() -> Self {
+        Memo::with_capacity(1 << 18)
+    }
+
+    /// Creates a cache for results that depend on all nodes. Those recur mostly among neighbouring states, and
+    /// a table that fits the processor's cache is faster than one that holds them all.
+    pub(crate) fn small() -> Self {
+        Memo::with_capacity(14_000)
+    }
+
+    fn with_capacity(capacity: usize) -> Self {
+        let mut caches = Vec::with_capacity(CACHES);
+        while caches.len() < CACHES {
+            caches.push(Padded(Cache { indices: Indices::default(), values: Vec::new() }.into()));
         }
-        Memo { shards }
+        Memo { caches, capacity }
     }
 
     pub(crate) fn get_or_insert_with(&self, key: u64, compute: impl FnOnce() -> T) -> T {
-        // The hash table uses the low bits for its bucket and the top bits for its tag, so shards use the
-        // middle.
-        let shard = &self.shards[(key >> 32) as usize % SHARDS];
-        let guard = lock(shard);
+        let Padded(cache) = &self.caches[worker() % CACHES];
+        let guard = lock(cache);
         if let Some(index) = guard.indices.get(key) {
             return guard.values[index].clone();
         }
@@ -87,14 +98,14 @@ impl<T: Clone> Memo<T> {
         // Compute the value outside the lock, so that a panic cannot poison it.
         let value = compute();
 
-        let mut shard = lock(shard);
-        if shard.values.len() >= MAX_PER_SHARD {
-            shard.indices.clear();
-            shard.values.clear();
+        let mut cache = lock(cache);
+        if cache.values.len() >= self.capacity {
+            cache.indices.clear();
+            cache.values.clear();
         }
-        let index = shard.values.len();
-        shard.indices.insert(key, index);
-        shard.values.push(value.clone());
+        let index = cache.values.len();
+        cache.indices.insert(key, index);
+        cache.values.push(value.clone());
         value
     }
 }

@@ -212,12 +212,16 @@ impl<N: Node> Network<N> {
         self.sort_and_merge();
     }
 
-    /// Returns a copy with `change` applied to each packet.
-    pub(crate) fn map_packets(&self, change: impl Fn(&Packet<N>) -> Arc<Packet<N>>) -> Self {
-        let change = |flight: &InFlight<N>| InFlight { packet: change(&flight.packet), ..flight.clone() };
-        let mut other = Network(self.0.iter().map(change).collect());
-        other.sort_and_merge();
-        other
+    /// Makes this a copy of `other`, in the memory that it has.
+    pub(crate) fn reset_to(&mut self, other: &Self) {
+        self.0.clear();
+        self.0.extend_from_slice(&other.0);
+    }
+
+    pub(crate) fn unshare(&mut self) {
+        for flight in &mut self.0 {
+            flight.packet = Arc::new(Packet::clone(&flight.packet));
+        }
     }
 
     fn sort_and_merge(&mut self) {

@@ -107,7 +107,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             before.budget_left.drops = budget.drops.saturating_add(1);
         }
 
-        if let Some(mut after) = self.successor(&before, action.clone()) {
+        if let Some(mut after) = self.after(&before, &action) {
             // The step needs random choices. An opening must always be the same, so it takes the first
             // combination.
             if let Some(Choosing::Open(node, combinations)) = after.choosing.as_deref() {

@@ -44,62 +44,6 @@ impl Tree {
     }
 }
 
-/// Passes random walks to a path checker. Walks that continue from the same state share a prefix, which is
-/// not checked again.
-pub(crate) struct WalkReplayer<N: Node, W> {
-    /// The previous walk: its action indices, its actions, and the state after each.
-    indices: Vec<usize>,
-    actions: Vec<Action<N>>,
-    states: Vec<State<N, W>>,
-}
-
-impl<N: Node, W> Default for WalkReplayer<N, W> {
-    fn default() -> Self {
-        WalkReplayer { indices: Vec::new(), actions: Vec::new(), states: Vec::new() }
-    }
-}
-
-impl<N: Node, W: Watch<N>> WalkReplayer<N, W> {
-    /// Makes the next walk share no prefix, because the path checker has seen another cluster's walk since.
-    pub(crate) fn forget(&mut self) {
-        self.indices.clear();
-    }
-
-    /// Replays a walk from the initial state, and passes it to `judge`.
-    pub(crate) fn check(
-        &mut self,
-        cluster: &Cluster<N, W>,
-        action_indices: &[usize],
-        judge: &mut PathChecker<'_, N>,
-    ) -> Option<ViolatingPath<N>> {
-        let shared_prefix =
-            self.indices.iter().zip(action_indices).take_while(|(one, other)| one == other).count();
-        // The previous walk has covered all of this one.
-        if shared_prefix > 0 && shared_prefix == action_indices.len() {
-            return None;
-        }
-        self.indices.truncate(shared_prefix);
-        self.actions.truncate(shared_prefix);
-        self.states.truncate(shared_prefix);
-
-        for &index in &action_indices[shared_prefix..] {
-            let state = self.states.last().unwrap_or(&cluster.start);
-            let mut enabled = Vec::new();
-            cluster.enabled(state, &mut enabled);
-            // A nondeterministic node may have reached a different state this time.
-            let Some(action) = enabled.get(index) else { break };
-            // The walk has evaluated the properties of its states.
-            let Some(after) = cluster.apply(state, action.clone()) else { break };
-            self.indices.push(index);
-            self.actions.push(action.clone());
-            self.states.push(after);
-        }
-
-        let (length, violation) = judge(shared_prefix, &self.actions)?;
-        Some((violation, self.actions[..length].to_vec()))
-    }
-}
-
 /// A state on the current path, with its unvisited edges.
 struct Frame<N: Node, W> {
     state: State<N, W>,
@@ -142,7 +86,7 @@ pub(crate) fn check_each_path<N: Node, W: Watch<N>>(
         };
 
         let action = last.actions[usize::from(tree.edges[edge].action)].clone();
-        let Some(state) = cluster.successor(&last.state, action.clone()) else { continue };
+        let Some(state) = cluster.after(&last.state, &action) else { continue };
         path.push(action);
         let frame = Frame::new(cluster, tree, state);
         let is_leaf = frame.edges.is_empty();

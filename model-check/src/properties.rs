@@ -24,7 +24,7 @@ pub(crate) struct Properties {
 }
 
 /// The last built-in goal, with its bit.
-pub(crate) const CALL_RETURNED: (&str, u64) = (goal::NAMES[goal::NAMES.len() - 1], goal::RETURNED);
+const CALL_RETURNED: (&str, u64) = (goal::NAMES[goal::NAMES.len() - 1], goal::RETURNED);
 
 /// The maximum number of invariants, and of coverage goals.
 pub(crate) const MAX_PROPERTIES: usize = 64;
@@ -101,10 +101,14 @@ impl Properties {
     pub(crate) fn goal_results(&self, reached_goals: u64, goal_paths: &[GoalPath]) -> Vec<GoalResult> {
         let depth = |bit| goal_paths.iter().find(|first| first.bit == bit).map(|first| first.depth);
         let result = |(name, bit)| GoalResult { name, did: reached_goals & bit != 0, depth: depth(bit) };
+        self.goals(reached_goals).map(result).collect()
+    }
 
+    /// Returns the coverage goals of a report, each with its bit.
+    pub(crate) fn goals(&self, reached_goals: u64) -> impl Iterator<Item = (&'static str, u64)> {
         // A scripted call made before the search can return without any budget for requests.
         let unlisted = Some(CALL_RETURNED)
             .filter(|&(name, bit)| reached_goals & bit != 0 && !self.sometimes.contains(&(name, bit)));
-        self.sometimes.iter().copied().chain(unlisted).map(result).collect()
+        self.sometimes.iter().copied().chain(unlisted)
     }
 }

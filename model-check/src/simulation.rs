@@ -69,6 +69,15 @@ pub(crate) fn search_checking_paths(
     walks.into_result()
 }
 
+/// Returns whether one of a few walks still has actions after a thousand of them, although its budget is
+/// finite.
+pub(crate) fn has_endless_walk(start: &AnyState) -> bool {
+    (0..100).any(|seed| {
+        let mut walk = Walk::new(start.clone(), seed);
+        (0..1_000).all(|_| walk.step().is_some())
+    })
+}
+
 impl<'a> Walks<'a> {
     fn new(start: &'a AnyState, seed: u64, limits: &'a Limits, progress: &'a Progress<'a>) -> Self {
         Walks {
@@ -116,9 +125,9 @@ impl<'a> Walks<'a> {
         let mut walk = Walk::new(self.start.clone(), self.seed ^ mix64(number));
         let mut path = Vec::new();
         while !self.is_at_limit(path.len() as u64)
-            && let Some(step) = walk.step()
+            && let Some(index) = walk.step()
         {
-            path.push(step.index);
+            path.push(index);
             self.generated.fetch_add(1, Ordering::Relaxed);
         }
 

@@ -99,6 +99,32 @@ impl<N: Node, W: Watch<N>> State<N, W> {
         }
     }
 
+    /// Makes this a copy of `other`. The two mostly share their parts already, so that is cheaper than a clone.
+    pub(crate) fn reset_to(&mut self, other: &Self) {
+        for (server, original) in self.servers.iter_mut().zip(&other.servers) {
+            server.clone_from(original);
+        }
+        self.network.reset_to(&other.network);
+        self.clients.clone_from(&other.clients);
+        self.history.clone_from(&other.history);
+        self.budget_left = other.budget_left;
+        self.watch.clone_from(&other.watch);
+        self.violation.clone_from(&other.violation);
+        self.choosing.clone_from(&other.choosing);
+        self.trail.clone_from(&other.trail);
+    }
+
+    /// Copies the shared parts. Two threads would otherwise contend for their reference counts, in all
+    /// descendants of this state.
+    pub(crate) fn unshare(&mut self) {
+        for server in &mut self.servers {
+            *server = Shared::new(Server::clone(server));
+        }
+        self.network.unshare();
+        self.history = Shared::new(History::clone(&self.history));
+        self.watch = Shared::new(W::clone(&self.watch));
+    }
+
     /// Returns a node, or `None` if it is down. Ids start at 1.
     pub fn node(&self, id: NodeId) -> Option<&N> {
         self.servers.get((id.0 as usize).checked_sub(1)?)?.node()
@@ -122,7 +148,7 @@ impl<N: Node, W: Watch<N>> State<N, W> {
     /// Returns a hash that is the same on every machine. Among a million states, a collision has probability
     /// 3e-8.
     pub fn fingerprint(&self) -> u64 {
-        let mut digest = Digest::new(0);
+        let mut digest = const { Digest::new(0) };
         self.hash(&mut digest);
         digest.finish()
     }

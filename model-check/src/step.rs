@@ -33,45 +33,50 @@ const WATCH_SEED: u64 = 8;
 #[derive(Debug)]
 pub(crate) struct StepResult<N: Node> {
     /// The server after the step, or `None` if the step violated a property.
-    after: Option<Shared<Server<N>>>,
+    pub(crate) after: Option<Shared<Server<N>>>,
     violation: Option<Arc<Violation>>,
-    effects: Effects<N>,
-    outputs: Vec<Output<N>>,
+    pub(crate) effects: Effects<N>,
+    pub(crate) outputs: Vec<Output<N>>,
     wrote_record: bool,
     /// Whether the node changed, or any timer other than the one that fired.
     is_changed: bool,
+    /// Whether the step has left the server exactly as it was, and has sent nothing.
+    is_idle: bool,
     /// The possible combinations of choices, if the step needs one.
-    open_choices: Option<Arc<Choosing>>,
+    pub(crate) open_choices: Option<Arc<Choosing>>,
 }
 
 /// A message or a response that a step has produced.
 #[derive(Debug)]
-struct Output<N: Node> {
-    packet: Arc<Packet<N>>,
+pub(crate) struct Output<N: Node> {
+    pub(crate) packet: Arc<Packet<N>>,
     /// The number of unsynced records that the packet waits for, or `None` for an early send.
-    awaited_records: Option<u32>,
+    pub(crate) awaited_records: Option<u32>,
 }
 
 /// The watch's verdict on a step.
 #[derive(Clone, Debug)]
 pub(crate) struct WatchResult<W> {
-    watch: Shared<W>,
-    reached_goals: u64,
-    violation: Option<Arc<Violation>>,
+    pub(crate) watch: Shared<W>,
+    pub(crate) reached_goals: u64,
+    pub(crate) violation: Option<Arc<Violation>>,
+}
+
+pub(crate) fn input_digest<N: Node>(input: Option<&Input<N>>) -> u64 {
+    let mut digest = Digest::new(INPUT_SEED);
+    input.hash(&mut digest);
+    digest.finish()
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Handles an input, and returns whether that changed the node or another timer, or produced a record or
     /// an output.
     pub(crate) fn handle(&self, state: &mut State<N, W>, id: NodeId, input: &Input<N>) -> bool {
-        let mut digest = Digest::new(INPUT_SEED);
-        input.hash(&mut digest);
-        self.step(state, id, Some(input), digest.finish())
+        self.step(state, id, Some(input), input_digest(Some(input)))
     }
 
     pub(crate) fn boot(&self, state: &mut State<N, W>, id: NodeId) {
-        let (input, input_digest) = (None, 0);
-        self.step(state, id, input, input_digest);
+        self.step(state, id, None, input_digest::<N>(None));
     }
 
     /// Takes one step of a node, or boots it if there is no input. `input_digest` is a digest of the input.
@@ -91,34 +96,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             _ => &[],
         };
 
-        let index = id.0 as usize - 1;
-        let before = state.servers[index].clone();
         // Only a running node handles an input, and only one that is down boots.
-        if before.is_up() != input.is_some() {
+        let index = id.0 as usize - 1;
+        if state.servers[index].is_up() != input.is_some() {
             return false;
         }
-
-        // The cache key covers everything that the step's result depends on.
-        let may_crash = state.budget_left.crashes > 0;
-        let mut key = Digest::new(STEP_SEED);
-        (id, &before, input_digest, may_crash).hash(&mut key);
-        // Only an algorithm that declares a bound on clock skew has a clock here. Its time advances with each
-        // timer that fires.
-        let now = crate::clock::reading(&self.scope, state.budget_left, id);
-        if let Some(now) = now {
-            key.word(now.0);
-        }
-        for value in choice_values {
-            key.word(u64::from(*value) + 1);
-        }
-        let key = key.finish();
-        let result = self.step_cache.get_or_insert_with(key, || {
-            Arc::new(StepResult::with_choices(id, input, choice_values, &|choice_values| {
-                let mut effects = Effects::default();
-                effects.dictate_choices(choice_values);
-                self.run_node(&before, id, input, may_crash, now, effects)
-            }))
-        });
+        let (key, result) = self.step_result(state, id, input, input_digest, choice_values);
 
         // A step with open choices also carries the violation `TOO_MANY_CHOICES`, until it is repeated with
         // values for them.
@@ -133,18 +116,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         // A step that ended in a violation has no server to store, and counts as having had an effect.
         let Some(after) = &result.after else { return true };
-        let Some(node) = after.node() else { return true };
         if self.has_watch {
-            let transition = Moment {
-                node: id,
-                input,
-                before: before.node(),
-                after: node,
-                effects: result.effects.as_slice(),
-                servers: &state.servers,
-                liars: &self.scope.liars,
-            };
-            let watch_result = self.run_watch(state, key, transition);
+            let watch_result = self.run_watch(state, key, id, input, &result);
             state.watch = watch_result.watch;
             state.reached_goals |= watch_result.reached_goals;
             if state.violation.is_none() {
@@ -156,12 +129,76 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         state.servers[index] = after.clone();
         // With clocks, every timer that fires advances the time, so it has an effect even if its handler does
         // nothing.
-        let has_advanced_time = now.is_some() && matches!(input, Some(Input::Timer(_)));
+        let has_advanced_time =
+            matches!(input, Some(Input::Timer(_))) && N::clock_bound(&self.scope.config).is_some();
         has_output
             || result.wrote_record
             || result.is_changed
             || has_advanced_time
             || state.violation.is_some()
+    }
+
+    /// If neither the node nor the watch would change by this input, returns the bits of the coverage goals
+    /// that the watch would see. This needs no copy of the state.
+    pub(crate) fn ignored(
+        &self,
+        state: &State<N, W>,
+        id: NodeId,
+        input: &Input<N>,
+        input_digest: u64,
+        choice_values: &[u32],
+    ) -> Option<u64> {
+        let (key, result) = self.step_result(state, id, Some(input), input_digest, choice_values);
+        if !result.is_idle {
+            return None;
+        }
+        if !self.has_watch {
+            return Some(0);
+        }
+        let WatchResult { watch, reached_goals, violation } =
+            self.run_watch(state, key, id, Some(input), &result);
+        (watch == state.watch && violation.is_none()).then_some(reached_goals)
+    }
+
+    /// Returns the result of a step, with its key in the cache.
+    pub(crate) fn step_result(
+        &self,
+        state: &State<N, W>,
+        id: NodeId,
+        input: Option<&Input<N>>,
+        input_digest: u64,
+        choice_values: &[u32],
+    ) -> (u64, Arc<StepResult<N>>) {
+        // The cache key covers everything that the step's result depends on.
+        let before = &state.servers[id.0 as usize - 1];
+        let may_crash = state.budget_left.crashes > 0;
+        let mut key = const { Digest::new(STEP_SEED) };
+        (id, before, input_digest, may_crash).hash(&mut key);
+        // Only an algorithm that declares a bound on clock skew has a clock here. Its time advances with each
+        // timer that fires.
+        let now = crate::clock::reading(&self.scope, state.budget_left, id);
+        if let Some(now) = now {
+            key.word(now.0);
+        }
+        for value in choice_values {
+            key.word(u64::from(*value) + 1);
+        }
+        let key = key.finish();
+
+        let run = |id, server: &Server<N>, input: Option<&Input<N>>, choice_values: &[u32]| {
+            let mut effects = Effects::default();
+            effects.dictate_choices(choice_values);
+            self.run_node(server, id, input, may_crash, now, effects)
+        };
+        let result = self.step_cache.get_or_insert_with(key, || {
+            if choice_values.is_empty() {
+                self.test_symmetry(id, before, input, &run);
+            }
+            Arc::new(StepResult::with_choices(id, input, choice_values, &|values| {
+                run(id, before, input, values)
+            }))
+        });
+        (key, result)
     }
 
     /// Lets the node handle the input, or boots it if there is none.
@@ -233,34 +270,63 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             // merely expires (`timers`), or that only arms itself again (`before.timers`), is no change.
             result.is_changed = after.digest() != before.digest()
                 || (after.timers != timers && after.timers != before.timers);
+            result.is_idle = result.outputs.is_empty() && **after == *before;
         }
         result
     }
 
     /// Shows the step to the watch, or reuses its cached verdict. The verdict depends only on the watch's
     /// state, on the step, and on the other nodes.
-    fn run_watch(&self, state: &State<N, W>, step_key: u64, transition: Moment<'_, N>) -> WatchResult<W> {
-        let mut key = Digest::new(WATCH_SEED);
+    fn run_watch(
+        &self,
+        state: &State<N, W>,
+        step_key: u64,
+        id: NodeId,
+        input: Option<&Input<N>>,
+        result: &StepResult<N>,
+    ) -> WatchResult<W> {
+        let mut key = const { Digest::new(WATCH_SEED) };
         (&state.watch, step_key).hash(&mut key);
         for server in &state.servers {
             key.word(server.digest());
         }
 
         self.watch_cache.get_or_insert_with(key.finish(), || {
-            // The bits of the watch's goals follow those of the checker's own.
-            let mut reached_goals = Seen { names: W::SOMETIMES, from: goal::NAMES.len() as u32, bits: 0 };
-            let mut watch = W::clone(&state.watch);
-            let is_byzantine = transition.liars.is_liar(transition.node);
-            let violation = if is_byzantine {
-                None
-            } else {
-                watch.watch(&transition, &mut reached_goals).err().map(Arc::new)
-            };
-
-            // An unchanged watch stays shared with the previous state.
-            let watch = if watch == *state.watch { state.watch.clone() } else { Shared::new(watch) };
-            WatchResult { watch, reached_goals: reached_goals.bits, violation }
+            let verdict = self.show_to_watch(state, id, input, result);
+            self.test_symmetry_of_watch(state, id, input, &verdict);
+            verdict
         })
+    }
+
+    pub(crate) fn show_to_watch(
+        &self,
+        state: &State<N, W>,
+        id: NodeId,
+        input: Option<&Input<N>>,
+        result: &StepResult<N>,
+    ) -> WatchResult<W> {
+        // The bits of the watch's goals follow those of the checker's own.
+        let mut reached_goals = Seen { names: W::SOMETIMES, from: goal::NAMES.len() as u32, bits: 0 };
+        let mut watch = W::clone(&state.watch);
+        let mut violation = None;
+        if let Some(after) = result.after.as_ref().and_then(|server| server.node())
+            && !self.scope.liars.is_liar(id)
+        {
+            let moment = Moment {
+                node: id,
+                input,
+                before: state.node(id),
+                after,
+                effects: result.effects.as_slice(),
+                servers: &state.servers,
+                liars: &self.scope.liars,
+            };
+            violation = watch.watch(&moment, &mut reached_goals).err().map(Arc::new);
+        }
+
+        // An unchanged watch stays shared with the previous state.
+        let watch = if watch == *state.watch { state.watch.clone() } else { Shared::new(watch) };
+        WatchResult { watch, reached_goals: reached_goals.bits, violation }
     }
 
     /// Puts the outputs of a step in flight. Returns whether there were any that a node or a waiting client
@@ -318,7 +384,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 }
 
-fn describe_step<N: Node>(input: Option<&Input<N>>) -> String {
+pub(crate) fn describe_step<N: Node>(input: Option<&Input<N>>) -> String {
     input.map_or_else(|| "booting".to_owned(), |input| format!("handling {}", input.summary()))
 }
 
@@ -332,6 +398,7 @@ impl<N: Node> StepResult<N> {
             outputs: Vec::new(),
             wrote_record: false,
             is_changed: true,
+            is_idle: false,
             open_choices: None,
         }
     }
@@ -412,6 +479,7 @@ impl<N: Node> StepResult<N> {
             outputs,
             wrote_record,
             is_changed: false,
+            is_idle: false,
             open_choices: None,
         }
     }

@@ -12,23 +12,23 @@ use crate::erased::{AnyState, Kind, Move};
 const STIMULI: [Kind; 5] = [Kind::Timer, Kind::Call, Kind::Restart, Kind::Crash, Kind::NetworkFault];
 
 /// Pseudo-random numbers that are the same on every machine.
-pub(crate) struct Random(u64);
+struct Random(u64);
 
 impl Random {
-    pub(crate) fn new(seed: u64) -> Random {
+    fn new(seed: u64) -> Random {
         Random(mix64(seed))
     }
 
-    pub(crate) fn bits(&mut self) -> u64 {
+    fn bits(&mut self) -> u64 {
         self.0 = mix64(self.0);
         self.0
     }
 
-    pub(crate) fn below(&mut self, limit: usize) -> usize {
+    fn below(&mut self, limit: usize) -> usize {
         (self.bits() % limit as u64) as usize
     }
 
-    pub(crate) fn one_in(&mut self, count: usize) -> bool {
+    fn one_in(&mut self, count: usize) -> bool {
         self.below(count) == 0
     }
 
@@ -92,17 +92,9 @@ impl Partition {
     }
 }
 
-/// A step that a walk has taken.
-pub(crate) struct Step {
-    /// The index of the action among those of the state before.
-    pub(crate) index: usize,
-    /// The node that the action concerns, if there is just one.
-    pub(crate) node: Option<NodeId>,
-}
-
 /// A walk in progress.
 pub(crate) struct Walk {
-    pub(crate) state: AnyState,
+    state: AnyState,
     random: Random,
     style: Style,
     partition: Partition,
@@ -122,8 +114,8 @@ impl Walk {
         self.state.0.violation().is_some()
     }
 
-    /// Takes one action. Returns `None` if none is left that changes anything.
-    pub(crate) fn step(&mut self) -> Option<Step> {
+    /// Takes one action, and returns its index. Returns `None` if none is left that changes anything.
+    pub(crate) fn step(&mut self) -> Option<usize> {
         if self.random.one_in(self.style.new_partition) {
             self.partition = Partition::draw(&mut self.random, self.state.0.nodes());
         }
@@ -138,7 +130,7 @@ impl Walk {
             self.writer =
                 node.filter(|id| after.0.unsynced_records(*id) > self.state.0.unsynced_records(*id));
             self.state = after;
-            return Some(Step { index, node });
+            return Some(index);
         }
         None
     }

@@ -1,12 +1,10 @@
-//! Adapts a cluster to stateright's `Model`, for its searches and its Explorer, a web page for
-//! browsing states.
+//! Adapts a cluster to stateright's `Model`, for its searches.
 //!
 //! These are large, so they are compiled only once, for the type-erased [`AnyCluster`], whose actions are
 //! indices into a state's list of enabled actions.
 use std::{
     fmt,
     hash::{Hash, Hasher},
-    net::SocketAddr,
     panic,
     sync::{
         Arc,
@@ -17,78 +15,21 @@ use std::{
 };
 
 use stateright::{Checker, HasDiscoveries, Model, Path, Property};
-use synod_protocol::{Names, Node, Violation};
+use synod_protocol::{Node, Violation};
 
 use crate::{
-    Action, CheckError, Cluster, Limits, State, Watch, bfs,
+    Action, Cluster, Limits, State, Watch, bfs,
     engine::{Counts, Progress, SearchResult},
-    erased::{AnyState, ClusterState},
+    erased::AnyState,
     explorer::{Event, sequence_diagram},
     properties::{MAX_PROPERTIES, Properties},
-    symmetry_core,
 };
-
-/// The operations on a state that only stateright and its Explorer need.
-pub(crate) trait Details {
-    /// Returns the coverage goals that the last step reached, as bits.
-    fn reached_goals(&self) -> u64;
-    /// Returns the number of enabled actions.
-    fn action_count(&self) -> usize;
-    fn fingerprint(&self) -> u64;
-    fn hash(&self, hasher: &mut dyn Hasher);
-    fn describe(&self) -> String;
-    /// Describes the state after an action, or returns `None` if the action changes nothing.
-    fn describe_step(&self, index: usize) -> Option<String>;
-    fn event(&self, index: usize) -> Event;
-    fn describe_action(&self, index: usize) -> String;
-    /// Applies the permutation `names` to the node ids, or returns `None` if the algorithm has no symmetry.
-    fn renamed(&self, names: &Names) -> Option<AnyState>;
-}
-
-impl<N: Node, W: Watch<N>> Details for ClusterState<N, W> {
-    fn reached_goals(&self) -> u64 {
-        self.state.reached_goals
-    }
-
-    fn action_count(&self) -> usize {
-        self.enabled().len()
-    }
-
-    fn fingerprint(&self) -> u64 {
-        self.state.fingerprint()
-    }
-
-    fn hash(&self, mut hasher: &mut dyn Hasher) {
-        Hash::hash(&self.state, &mut hasher);
-    }
-
-    fn describe(&self) -> String {
-        self.cluster.describe_step(&self.state, &self.state)
-    }
-
-    fn describe_step(&self, index: usize) -> Option<String> {
-        self.cluster.format_step(&self.state, self.enabled()[index].clone())
-    }
-
-    fn event(&self, index: usize) -> Event {
-        self.cluster.event(&self.state, &self.enabled()[index])
-    }
-
-    fn describe_action(&self, index: usize) -> String {
-        self.cluster.describe_action(&self.enabled()[index])
-    }
-
-    fn renamed(&self, names: &Names) -> Option<AnyState> {
-        let symmetry = self.cluster.symmetry?;
-        Some(AnyState::new(&self.cluster, (symmetry.renamed)(&self.state, names)))
-    }
-}
 
 /// The searches of stateright.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Order {
     BreadthFirst,
-    DepthFirst { symmetry: bool },
+    DepthFirst,
 }
 
 /// A cluster of any algorithm, as a model for stateright.
@@ -98,8 +39,6 @@ pub(crate) struct AnyCluster {
     order: Order,
     /// The depth limit. stateright's own limit would not check the states at that depth.
     depth_limit: Option<u64>,
-    /// Whether stateright itself reports the coverage goals, as it does in the Explorer.
-    reports_goals: bool,
     stop: Arc<StopCondition>,
 }
 
@@ -115,60 +54,39 @@ struct StopCondition {
     states_left: AtomicU64,
 }
 
+impl StopCondition {
+    fn count_state(&self) {
+        if self.states_left.fetch_sub(1, Ordering::Relaxed) == 0 {
+            self.is_requested.store(true, Ordering::Relaxed);
+        }
+    }
+}
+
 /// A state that the search has reached.
-#[derive(Clone, PartialEq, Hash)]
+#[derive(Clone, Debug, PartialEq, Hash)]
 pub(crate) struct StateAtDepth {
     state: AnyState,
     /// How many actions led here from the initial state, if there is a limit to them, and otherwise 0. States
     /// of different depths count as different: if a state was first found at the limit, it is still expanded
     /// when a shorter path leads to it.
     depth: u64,
-    /// The goals that the last step reached, if stateright reports them, and otherwise 0. They are part of
-    /// the state because stateright would otherwise miss a goal whose step leads to a state that it has
-    /// visited.
-    goals: u64,
-}
-
-/// One of the actions of a state.
-#[derive(Clone)]
-pub(crate) struct AnyAction {
-    state: AnyState,
-    action_index: usize,
-}
-
-impl fmt::Debug for StateAtDepth {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.state.fmt(f)
-    }
 }
 
 impl Hash for AnyState {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.details().hash(state);
+        state.write_u64(self.0.fingerprint());
     }
 }
 
 impl PartialEq for AnyState {
     fn eq(&self, other: &Self) -> bool {
-        self.0.details().fingerprint() == other.0.details().fingerprint()
+        self.0.fingerprint() == other.0.fingerprint()
     }
 }
 
 impl fmt::Debug for AnyState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0.details().describe())
-    }
-}
-
-impl PartialEq for AnyAction {
-    fn eq(&self, other: &Self) -> bool {
-        self.action_index == other.action_index && self.state == other.state
-    }
-}
-
-impl fmt::Debug for AnyAction {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.state.0.details().describe_action(self.action_index))
+        write!(f, "{:016x}", self.0.fingerprint())
     }
 }
 
@@ -178,36 +96,22 @@ impl AnyCluster {
             states_left: limits.states.unwrap_or(u64::MAX).into(),
             ..StopCondition::default()
         };
-        AnyCluster {
-            start,
-            properties,
-            order,
-            depth_limit: limits.depth,
-            reports_goals: false,
-            stop: Arc::new(stop),
-        }
-    }
-
-    fn reached(&self, state: AnyState, depth: u64) -> StateAtDepth {
-        let goals = if self.reports_goals { state.0.details().reached_goals() } else { 0 };
-        StateAtDepth { state, depth, goals }
+        AnyCluster { start, properties, order, depth_limit: limits.depth, stop: Arc::new(stop) }
     }
 }
 
 impl Model for AnyCluster {
     type State = StateAtDepth;
-    type Action = AnyAction;
+    type Action = usize;
 
     fn init_states(&self) -> Vec<StateAtDepth> {
-        vec![self.reached(self.start.clone(), 0)]
+        vec![StateAtDepth { state: self.start.clone(), depth: 0 }]
     }
 
-    fn actions(&self, StateAtDepth { state, depth, .. }: &StateAtDepth, actions: &mut Vec<AnyAction>) {
-        let action_count = state.0.details().action_count();
-        // One expansion adds many states to the queue of a breadth-first search, so there each action counts.
-        let cost = if self.order == Order::BreadthFirst { action_count as u64 } else { 1 };
-        if self.stop.states_left.fetch_sub(cost, Ordering::Relaxed) < cost {
-            self.stop.is_requested.store(true, Ordering::Relaxed);
+    fn actions(&self, StateAtDepth { state, depth }: &StateAtDepth, actions: &mut Vec<usize>) {
+        let action_count = state.0.action_count();
+        if self.order == Order::DepthFirst {
+            self.stop.count_state();
         }
 
         // Offering no actions ends the search here. It is incomplete only if the state had successors.
@@ -217,32 +121,22 @@ impl Model for AnyCluster {
             }
             return;
         }
-        actions
-            .extend((0..action_count).map(|action_index| AnyAction { state: state.clone(), action_index }));
+        actions.extend(0..action_count);
     }
 
-    fn next_state(&self, reached: &StateAtDepth, action: AnyAction) -> Option<StateAtDepth> {
+    fn next_state(&self, reached: &StateAtDepth, action: usize) -> Option<StateAtDepth> {
         // The depth is counted only if there is a limit to compare it with.
         let depth = if self.depth_limit.is_some() { reached.depth + 1 } else { reached.depth };
-        Some(self.reached(reached.state.0.successor(action.action_index)?, depth))
+        let state = reached.state.0.successor(action)?;
+        // One expansion adds many states to the queue of a breadth-first search, so there each step counts.
+        if self.order == Order::BreadthFirst {
+            self.stop.count_state();
+        }
+        Some(StateAtDepth { state, depth })
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
         stateright_properties(self)
-    }
-
-    fn format_action(&self, action: &AnyAction) -> String {
-        action.state.0.details().describe_action(action.action_index)
-    }
-
-    fn format_step(&self, _: &StateAtDepth, action: AnyAction) -> Option<String> {
-        action.state.0.details().describe_step(action.action_index)
-    }
-
-    fn as_svg(&self, path: Path<StateAtDepth, AnyAction>) -> Option<String> {
-        let event = |action: &AnyAction| action.state.0.details().event(action.action_index);
-        let events: Vec<Event> = path.into_actions().iter().map(event).collect();
-        Some(sequence_diagram(self.start.0.nodes(), &events))
     }
 }
 
@@ -252,6 +146,7 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     type Action = Action<N>;
 
     fn init_states(&self) -> Vec<State<N, W>> {
+        self.reductions.for_stateright.call_once(|| self.skip_without_restarts());
         vec![self.start.clone()]
     }
 
@@ -261,14 +156,17 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
         // stateright's random walks record even an action without a successor, and then cannot follow their
         // own path.
         for action in enabled {
-            if matches!(action, Action::Deliver { .. }) || self.apply(state, action.clone()).is_some() {
+            if self.skipped(state, &action).is_some() {
+                continue;
+            }
+            if matches!(action, Action::Deliver { .. }) || self.apply(&mut state.clone(), &action) {
                 actions.push(action);
             }
         }
     }
 
     fn next_state(&self, state: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
-        self.successor(state, action)
+        self.after(state, &action)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -280,7 +178,7 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     }
 
     fn format_step(&self, before: &State<N, W>, action: Action<N>) -> Option<String> {
-        Some(self.describe_step(before, &self.successor(before, action)?))
+        Some(self.describe_step(before, &self.after(before, &action)?))
     }
 
     fn as_svg(&self, path: Path<State<N, W>, Action<N>>) -> Option<String> {
@@ -290,13 +188,29 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     }
 }
 
+/// The size of the search that finds out whether a user's own search may skip actions.
+const MAX_TRIAL_STATES: u64 = 200_000;
+
 /// The size of the search that finds out which goals are reachable.
 const PROBED_STATES: u64 = 2_000;
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Lets stateright do the search of [`Engine::Bfs`](crate::Engine::Bfs), without walks. The limit of
-    /// states then also counts repeated ones. On several threads, stateright does not finish a level before
-    /// it begins the next, so it gets one.
+    /// Turns skipping on if nothing can come to need the skipped states, because a user's own search cannot
+    /// start again.
+    fn skip_without_restarts(&self) {
+        self.skip_if(true);
+        let skips = || self.reductions.skips.load(Ordering::Relaxed);
+        if skips() && (self.has_watch || self.conditions.has_users_properties()) {
+            self.evaluate(&mut self.start.clone());
+            let limits = Limits { states: Some(MAX_TRIAL_STATES), ..Limits::default() };
+            let trial = bfs::explore(self, 1, &bfs::Visited::new(&limits, &|_| skips()));
+            self.skip_if(skips() && trial.is_exhausted);
+        }
+    }
+
+    /// Lets stateright do the search of [`Engine::Bfs`](crate::Engine::Bfs). The limit of states then also
+    /// counts repeated ones. On several threads, stateright does not finish a level before it begins the next,
+    /// so it gets one.
     #[doc(hidden)]
     #[must_use]
     pub fn searched_by_stateright(mut self) -> Self {
@@ -314,9 +228,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         let limits = Limits { states: Some(PROBED_STATES), ..Limits::default() };
         let threads = 1;
-        let probe = bfs::explore(&self, threads, &bfs::Visited::new(&limits, &|_| true), &mut |_| true);
+        // A state of the reduced search is also one of the whole.
+        self.skip_if(true);
+        let probe = bfs::explore(&self, threads, &bfs::Visited::new(&limits, &|_| true));
         for path in probe.goal_paths {
-            let (_, state) = self.replay(&path.action_indices);
+            // If the last action is skipped, the state before it stands for the goal.
+            let (actions, _) = self.replay(&path.action_indices);
+            let mut state = self.start.clone();
+            for action in &actions {
+                state = self.successor(&state, action).unwrap_or(state);
+            }
             witnesses.push((path.bit, state.fingerprint()));
         }
 
@@ -341,8 +262,8 @@ impl HasProperties for AnyCluster {
     fn violation(reached: &StateAtDepth) -> Option<&Violation> {
         reached.state.0.violation()
     }
-    fn reaches(&self, reached: &StateAtDepth, goal_bit: u64) -> bool {
-        reached.goals & goal_bit != 0
+    fn reaches(&self, _: &StateAtDepth, _: u64) -> bool {
+        false
     }
 }
 
@@ -401,42 +322,27 @@ fn stateright_properties<M: HasProperties>(model: &M) -> Vec<Property<M>> {
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Runs one of stateright's searches until the first violation or a limit.
-///
-/// # Errors
-/// Fails if `symmetry` is set and the algorithm distinguishes its nodes by id.
 pub(crate) fn search(
     start: AnyState,
-    properties: Properties,
+    mut properties: Properties,
     order: Order,
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
-) -> Result<SearchResult, CheckError> {
-    let symmetry = order == Order::DepthFirst { symmetry: true };
-    if symmetry && !symmetry_core::check_symmetry(&start, &|| progress(Counts::default()))? {
-        let counts = Counts::default();
-        return Ok(SearchResult { counts, path: None, is_exhausted: false, goal_paths: Vec::new() });
-    }
-
+) -> SearchResult {
+    // The cluster itself notes which coverage goals are reached.
+    properties.sometimes.clear();
     let model = AnyCluster::new(start, properties, order, limits);
-    let mut builder = model.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures);
-    if symmetry {
-        builder = builder.symmetry_fn(|reached| StateAtDepth {
-            state: symmetry_core::representative(&reached.state),
-            ..*reached
-        });
-    }
-
-    Ok(match order {
+    let builder = model.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures);
+    match order {
         Order::BreadthFirst => finish(builder.spawn_bfs(), progress),
-        Order::DepthFirst { .. } => finish(builder.spawn_dfs(), progress),
-    })
+        Order::DepthFirst => finish(builder.spawn_dfs(), progress),
+    }
 }
 
 /// Waits for a search to end, and returns its result.
 fn finish(mut checker: impl Checker<AnyCluster> + Sync, progress: &Progress<'_>) -> SearchResult {
     let stop = checker.model().stop.clone();
-    let always = checker.model().properties.always.clone();
     let workers = checker.handles();
     let counts = || Counts {
         generated: checker.state_count() as u64,
@@ -449,12 +355,9 @@ fn finish(mut checker: impl Checker<AnyCluster> + Sync, progress: &Progress<'_>)
     stop.is_requested.store(false, Ordering::Relaxed);
     stop.states_left.store(u64::MAX, Ordering::Relaxed);
     let is_truncated = stop.is_truncated.load(Ordering::Relaxed);
-    let found = checker.discoveries().into_iter().filter(|(name, _)| always.contains(name));
-    let indices = |(_, path): (_, Path<_, AnyAction>)| -> Vec<usize> {
-        path.into_actions().into_iter().map(|action| action.action_index).collect()
-    };
+    let found = checker.discoveries().into_iter();
     // Break ties between equally long paths deterministically.
-    let path = found.map(indices).min_by_key(|path| (path.len(), path.clone()));
+    let path = found.map(|(_, path)| path.into_actions()).min_by_key(|path| (path.len(), path.clone()));
 
     let counts = counts();
     let is_exhausted = path.is_none() && !is_truncated;
@@ -487,10 +390,4 @@ fn join_workers(
             panic::resume_unwind(panic);
         }
     });
-}
-
-/// Serves the Explorer until the process ends.
-pub(crate) fn serve(start: AnyState, properties: Properties, addresses: &[SocketAddr]) {
-    let model = AnyCluster::new(start, properties, Order::BreadthFirst, &Limits::default());
-    AnyCluster { reports_goals: true, ..model }.checker().serve(addresses);
 }

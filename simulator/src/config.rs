@@ -144,7 +144,7 @@ pub struct Require {
 
 /// The settings of the runs that a sweep adds to a seed's timed run. The simulator only stores them, and `None`
 /// leaves the choice to the sweep.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct SweepSettings {
     /// `search.steps` is the budget of each seed's guided search.
     pub search_steps: Option<u64>,
@@ -158,6 +158,10 @@ pub struct SweepSettings {
     pub only_old_disk: bool,
     /// Whether the untimed runs have as many nodes as the timed run. Otherwise each draws its size.
     pub keeps_size: bool,
+    /// The configuration of the nodes in the untimed runs. By default, each run draws its own.
+    pub node_config: Option<serde_json::Value>,
+    /// The user's `node.*` settings, which the untimed runs apply to that configuration.
+    pub node_overrides: Vec<crate::Override>,
 }
 
 /// The timing of clients. Each has one call open at a time.

@@ -42,7 +42,7 @@ fn a_violated_invariant_and_what_clients_saw_are_found_also_with_symmetry() {
 #[test]
 fn symmetry_leaves_one_of_each_and_the_verdict() {
     for (scope, without_symmetry, with_symmetry) in [("boot", 15_597, 2_619), ("takeover", 6_991, 3_498)] {
-        let options = options(Some(scope), Engine::Dfs { symmetry: true });
+        let options = Options { is_unreduced: true, ..options(Some(scope), Engine::Dfs { symmetry: true }) };
         let explored = explore::<Raft>(&options, &|_| true).expect("it can be checked");
         assert!(explored.found.is_none() && explored.is_conclusive(), "{explored:?}");
         assert_eq!(explored.counts.unique, with_symmetry, "{scope}");

@@ -61,7 +61,7 @@ fn a_state_that_leads_nowhere_is_found_and_reported() {
     let seed = (0..500)
         .find(|seed| (subject.untimed_runs)(&config(*seed), &mut |_| true).is_some())
         .expect("a run without a leader");
-    let found = (subject.shrink_untimed_runs)(&config(seed)).expect("it is found again").counterexample;
+    let found = (subject.shrink_untimed_runs)(&config(seed)).expect("it is found again").0.counterexample;
     assert_eq!(found.violation.property, "Liveness");
     assert!(found.actions().len() <= 1, "it takes nothing to have no leader: {:?}", found.actions());
     let replayed = (subject.replay)(&found, Until::default()).expect("it can be played");

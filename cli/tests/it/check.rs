@@ -18,7 +18,7 @@ fn bounds_and_verdict_are_printed_and_the_exit_code_says_the_same() {
     has_all(
         &text,
         &[
-            "2 nodes",
+            "2 interchangeable nodes",
             "crashes=1,drops=0,duplicates=0,timers=0,requests=0,retries=0",
             "holds",
             "Election Safety",
@@ -72,8 +72,8 @@ fn the_way_to_an_event_is_shown() {
     let never = stdout(&synod(&folder, &format!("{boot} --show another-leader-takes-over")));
     assert_snapshot!(never, @"
     raft · scope boot: an election with crash and restart, from the first boot
-      bounds     3 nodes, from the first boot; crashes=1,drops=0,duplicates=0,timers=1,requests=0,retries=0; 0 clients with 0 calls in all
-      explored   15,597 states, 49,447 steps between them, depth 15, by bfs
+      bounds     3 interchangeable nodes (symmetry), from the first boot; crashes=1,drops=0,duplicates=0,timers=1,requests=0,retries=0; 0 clients with 0 calls in all
+      explored   1,629 states, 3,870 steps between them, depth 13, by bfs
       always     Election Safety · Leader Append-Only · Log Matching · Leader Completeness · State Machine Safety · no assertion of a node fails · No node reads a clock
       unchecked  Confirmed Reads · Linearizability · Liveness (sweeps check these)
       sometimes  a node crashed (depth 1) · a crash lost a record (depth 4) · a node came back (depth 2) · a leader is elected (depth 5)
@@ -132,43 +132,62 @@ fn bad_input_is_refused() {
     error: invalid value 'quick' for '--engine <ENGINE>'
     error: invalid value '0' for '--nodes <N>': 0 is not in 1..=9
     error: --nodes 2: the scope rivals begins with something that n3 does; give --nodes 3 or more
-    error: --symmetry: bfs would ignore it and count every state: add --engine dfs, or leave --symmetry out
-    error: --symmetry: simulation would ignore it and count every state: add --engine dfs, or leave --symmetry out
+    error: --symmetry is for --engine dfs, and not for bfs; bfs uses symmetry by itself where it holds
+    error: --symmetry is for --engine dfs, and not for simulation; bfs uses symmetry by itself where it holds
     error: the argument '--symmetry' cannot be used with '--explore <ADDR>'
     error: symmetry: this algorithm distinguishes its nodes by their ids; check it without symmetry
-    error: invalid value 'nowhere' for '--explore <ADDR>': invalid socket address syntax
+    error: invalid value 'nowhere' for '--explore <ADDR>': write a host and a port, such as localhost:3000
     error: the argument '--explore <ADDR>' cannot be used with '--json'
     ");
 }
 
 #[test]
-fn the_explorer_shows_what_may_happen_first() {
+fn the_explorer_shows_the_actions_and_the_results_of_the_command() {
     const TIMEOUT: Duration = Duration::from_secs(120);
     // A port that was free a moment ago.
     let free =
         TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr()).expect("a port is free");
-    let mut server =
-        program(&folder("explorer"), &format!("check raft --scope boot --explore {free}")).start();
-    // The program probes the port before it serves, and drops a connection made at that moment.
-    let ask = || -> std::io::Result<String> {
+    let folder = folder("explorer");
+    std::fs::create_dir(folder.join("ui")).expect("the folder is new");
+    std::fs::write(folder.join("ui/app.js"), "the project's own script").expect("the file is written");
+    let mut server = program(&folder, &format!("check raft --scope boot --explore {free}")).start();
+
+    let ask = |request: &str| -> std::io::Result<String> {
         let mut connection = TcpStream::connect(free)?;
         connection.set_read_timeout(Some(TIMEOUT))?;
-        connection.write_all(b"GET /.states/0 HTTP/1.1\r\nHost: here\r\nConnection: close\r\n\r\n")?;
+        write!(connection, "{request} HTTP/1.0\r\n\r\n")?;
         let mut answer = String::new();
         connection.read_to_string(&mut answer).map(|_| answer)
     };
     let began = Instant::now();
-    let answer = loop {
-        match ask() {
-            Ok(answer) if !answer.is_empty() => break answer,
+    let mut answer_with = |request: &str, expected: &str| loop {
+        match ask(request) {
+            Ok(answer) if answer.contains(expected) => break answer,
             _ => assert!(!server.has_ended(), "the server has ended: {:?}", server.output()),
         }
-        assert!(began.elapsed() < TIMEOUT, "the server does not answer");
+        assert!(began.elapsed() < TIMEOUT, "the server does not answer {request} with {expected}");
         synod_tests_child::pause_between_polls();
     };
-    assert!(answer.starts_with("HTTP/1.1 200") && answer.contains("n1: Election fires"), "{answer:.300}");
-    has_all(&answer, &["<svg", "log: ", "+ n1 → n2: "]);
-    assert!(!answer.contains("digest"), "{answer}");
+
+    let actions = answer_with("GET /.states/0", "200 OK");
+    has_all(&actions, &["n1: Election fires", "<svg", "log: ", "+ n1 → n2: "]);
+    assert!(!actions.contains("digest"), "{actions}");
+    has(&answer_with("GET /app.js", "200 OK"), "function Status");
+
+    answer_with("POST /.runtocompletion", "200 OK");
+    let status = answer_with("GET /.status", "\"done\":true");
+    let status: Value =
+        serde_json::from_str(&status[status.find('{').expect("it has a body")..]).expect("it is JSON");
+    let report = json_of(&exits(&folder, "check raft --scope boot --json", 0));
+    has(&status["model"].to_string(), "raft, scope boot");
+    assert_eq!((&status["unique_state_count"], &status["max_depth"]), (&report["states"], &report["depth"]));
+    for goal in report["sometimes"].as_array().expect("it lists the goals") {
+        let shown =
+            status["properties"].as_array().into_iter().flatten().find(|shown| shown[1] == goal["name"]);
+        let actions =
+            shown.expect("the page has the goal")[2].as_str().map(|path| path.matches('/').count() as u64);
+        assert_eq!(actions, goal["depth"].as_u64(), "{goal}");
+    }
 }
 
 #[test]
@@ -191,14 +210,15 @@ fn a_search_that_reaches_a_limit_says_what_it_covered() {
     has(&prints(&folder, &format!("{large} --memory 10MB"), 3), "at the memory limit of");
     has_all(
         &prints(&folder, &format!("{large} --max-states 500"), 3),
-        &["every path of up to", "steps of random walks"],
+        &["every path of up to", "--look-further to sample deeper runs"],
     );
     let further = prints(&folder, "check paxos --max-states 500 --look-further", 3);
-    has(&further, "steps of random walks with crashes=1,drops=0,duplicates=0,timers=7");
+    has(&further, "steps of untimed runs under the fault model");
 
-    // This scope has 2,184 states, and three times as many steps.
-    has(&prints(&folder, "check raft --scope transfer --engine dfs --max-states 2500", 0), "holds");
-    has(&prints(&folder, "check raft --scope transfer --engine dfs --max-states 1000", 3), "incomplete");
+    // Without reductions, this scope has 2,184 states, and three times as many steps.
+    let transfer = "check raft --scope transfer --unreduced --engine dfs --max-states";
+    has(&prints(&folder, &format!("{transfer} 2500"), 0), "holds");
+    has(&prints(&folder, &format!("{transfer} 1000"), 3), "incomplete");
 }
 
 #[test]

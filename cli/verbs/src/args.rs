@@ -251,7 +251,7 @@ Examples:
   # Take random walks, for depths that no exhaustive search reaches
   synod check raft --engine simulation --timeout 60s
 
-  # Let the walks try more timers and crashes than the budget has
+  # Also sample deep runs beyond the budget, as a sweep does
   synod check raft --scope large --look-further
 
   # Also look for a state in which the cluster is stuck
@@ -296,13 +296,12 @@ pub(crate) struct CheckArgs {
     pub liars: LiarArgs,
 
     /// Search strategy: bfs finds the shortest counterexample, dfs uses stateright, simulation takes random
-    /// walks [default: bfs, interleaved with random walks]
+    /// walks [default: bfs]
     #[arg(long, value_name = "ENGINE", value_parser = ["bfs", "dfs", "simulation"])]
     pub engine: Option<String>,
 
-    /// Let half of the random walks try 7 more timers, 1 more crash and 1 more broken connection, within the
-    /// algorithm's fault model. Only the default engine has these walks, so leave --engine out [default: only
-    /// for an algorithm without scopes, without --budget]
+    /// Also make the untimed runs of a sweep, which keep to the algorithm's fault model instead of the budget
+    /// [default: only for an algorithm without scopes, without --budget]
     #[arg(long, conflicts_with_all = ["engine", "explore", "show"])]
     pub look_further: bool,
 
@@ -315,9 +314,13 @@ pub(crate) struct CheckArgs {
     #[arg(long, conflicts_with_all = ["explore", "symmetry"])]
     pub non_blocking: bool,
 
-    /// Use symmetry reduction over node ids; needs --engine dfs
+    /// Use symmetry reduction over node ids with --engine dfs; bfs does so by itself
     #[arg(long, conflicts_with = "explore")]
     pub symmetry: bool,
+
+    /// Visit every state: do not skip drops and ignored deliveries, and do not use symmetry
+    #[arg(long, conflicts_with = "symmetry")]
+    pub unreduced: bool,
 
     /// The seed of the random walks, and of the rule that --mutations draws
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = seed, allow_negative_numbers = true)]
@@ -341,7 +344,7 @@ pub(crate) struct CheckArgs {
 
     /// Stop when the process uses this much memory, such as 512MB [default: 8GiB, but on Linux at most a
     /// third of what the machine, the container and ulimit allow]
-    #[arg(long, value_name = "B", value_parser = bytes, conflicts_with = "explore")]
+    #[arg(long, value_name = "B", value_parser = bytes)]
     pub memory: Option<usize>,
 
     /// Show the shortest path to an event that the report lists under "sometimes" (a coverage goal), such as
@@ -350,7 +353,7 @@ pub(crate) struct CheckArgs {
     pub show: Option<String>,
 
     /// Serve stateright's Explorer at this address, such as 127.0.0.1:3000
-    #[arg(long, value_name = "ADDR", conflicts_with_all = ["scopes", "json", "max_states", "max_depth", "timeout"])]
+    #[arg(long, value_name = "ADDR", value_parser = listen_address, conflicts_with_all = ["scopes", "json", "max_states", "max_depth", "timeout"])]
     pub explore: Option<std::net::SocketAddr>,
 
     /// Directory for the counterexample [default: synod-out/check-ALGORITHM]
@@ -424,6 +427,12 @@ fn budget(text: &str) -> Result<String, String> {
 pub(crate) fn bytes(text: &str) -> Result<usize, String> {
     let size: bytesize::ByteSize = text.parse().map_err(|error| format!("{error}; write 512MB or 4GiB"))?;
     usize::try_from(size.as_u64()).map_err(|_| "more than this machine can address".into())
+}
+
+/// Parses an address to listen at, which may have a host's name.
+fn listen_address(text: &str) -> Result<std::net::SocketAddr, String> {
+    let first = std::net::ToSocketAddrs::to_socket_addrs(text).ok().and_then(|mut all| all.next());
+    first.ok_or_else(|| "write a host and a port, such as localhost:3000".to_owned())
 }
 
 /// Parses a wall-clock time limit.

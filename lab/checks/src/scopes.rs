@@ -17,6 +17,9 @@ const QUICK_STATES: u64 = 3_000;
 /// A scope without pinned counts must reach the goals that it claims within about this many states.
 const CLAIM_STATES: u64 = 10_000;
 
+/// A scope is searched without reductions, too, if that takes at most this many states.
+const UNREDUCED_STATES: u64 = 200_000;
+
 /// The result of exploring a scope.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -40,6 +43,27 @@ impl ScopeCounts {
     }
 }
 
+/// The search keeps the scope's own fault budget, and shows no path to a coverage goal.
+fn options(scope: &str, pinned: &ScopeCounts) -> Options {
+    Options { scope: Some(scope.to_owned()), nodes: pinned.nodes, ..Options::default() }
+}
+
+/// Describes how a search of every state differs from the reduced one: in its verdict, in the length of its
+/// counterexample, or in the depth of a coverage goal.
+fn change_by_reductions<A: Explored>(scope: &str, pinned: &ScopeCounts) -> Option<String> {
+    let search = |is_unreduced| {
+        let limits = Limits { states: Some(UNREDUCED_STATES), ..Limits::default() };
+        let options = Options { is_unreduced, limits, ..options(scope, pinned) };
+        let checked = model_check::<A>(&options).expect("it can be checked");
+        let length = checked.counterexample.map(|found| found.actions.len());
+        (checked.is_exhausted || length.is_some()).then_some((length, checked.sometimes))
+    };
+    let all = search(true)?;
+    let reduced = search(false);
+    (reduced.as_ref() != Some(&all))
+        .then(|| format!("{}, scope {scope}: {reduced:?}\n  but unreduced {all:?}", A::NAME))
+}
+
 fn explore_scope<A: Explored>(
     scope: &str,
     pinned: &ScopeCounts,
@@ -47,14 +71,8 @@ fn explore_scope<A: Explored>(
     max_states: Option<u64>,
 ) -> ScopeCounts {
     let nodes = pinned.nodes;
-    // The search keeps the scope's own fault budget, and shows no path to a coverage goal.
-    let options = Options {
-        scope: Some(scope.to_owned()),
-        nodes,
-        engine,
-        limits: Limits { states: max_states, ..Limits::default() },
-        ..Options::default()
-    };
+    let limits = Limits { states: max_states, ..Limits::default() };
+    let options = Options { engine, limits, ..options(scope, pinned) };
     let explored = model_check::<A>(&options).expect("it can be checked");
     if let Some(found) = explored.counterexample {
         let violates = Some(found.violation.property.into_owned());
@@ -98,8 +116,8 @@ fn all_scopes_have_claims_or_none<A: Explored>(pinned: &BTreeMap<String, ScopeCo
     assert!(with.is_empty() || without.is_empty(), "{}: the scopes {without:?} have no `claims`", A::NAME);
 }
 
-/// Explores each scope that this text of a file in `scopes/` names, and compares the counts and goals. It
-/// belongs in a slow test.
+/// Explores each scope that this text of a file in `scopes/` names, and compares the counts and goals, also
+/// with those of a search without reductions. It belongs in a slow test.
 pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
     let pinned = parse_pinned_counts(A::NAME, pinned);
     all_scopes_have_claims_or_none::<A>(&pinned);
@@ -109,7 +127,10 @@ pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
         let (scope, pinned) = &pinned[index as usize];
         let max_states = pinned.has_only_claims().then_some(CLAIM_STATES);
         let found = explore_scope::<A>(scope, pinned, Engine::Bfs, max_states);
-        (found != *pinned).then(|| format!("{}, scope {scope}: {found:?}\n  and not {pinned:?}", A::NAME))
+        if found != *pinned {
+            return Some(format!("{}, scope {scope}: {found:?}\n  and not {pinned:?}", A::NAME));
+        }
+        if pinned.has_only_claims() { None } else { change_by_reductions::<A>(scope, pinned) }
     });
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }

@@ -76,6 +76,43 @@ pub struct Found {
     pub effort: Effort,
 }
 
+/// The kinds of run that a seed of a sweep makes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RunKind {
+    /// The run in virtual time, which `synod run --swarm` repeats.
+    Timed,
+    /// A timed run whose nodes differ in their settings.
+    Mixed,
+    /// A timed run with large values on slow links.
+    LargeValues,
+    /// An untimed run with random partitions and faults.
+    Walk,
+    /// An untimed run in which old replies answer new requests.
+    LateReplies,
+    /// An untimed run in which rivals take turns with the same voters.
+    Race,
+    /// An untimed run in which a replaced disk boots again.
+    OldDisk,
+    /// Untimed runs that continue from rare states.
+    GuidedSearch,
+}
+
+impl std::fmt::Display for RunKind {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            RunKind::Timed => "a timed run",
+            RunKind::Mixed => "a timed run with mixed settings",
+            RunKind::LargeValues => "a timed run with large values",
+            RunKind::Walk => "an untimed walk",
+            RunKind::LateReplies => "an untimed run with late replies",
+            RunKind::Race => "an untimed race",
+            RunKind::OldDisk => "an untimed run with an old disk",
+            RunKind::GuidedSearch => "the guided search",
+        })
+    }
+}
+
 /// The cost of shrinking.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Effort {

@@ -8,7 +8,7 @@
 //!    clients (`promise`).
 //! 3. `explore_scope` searches the model, and reports on the invariants (`always`) and the coverage goals
 //!    (`sometimes`).
-use std::sync::atomic::Ordering;
+use std::{sync::atomic::Ordering, time::Instant};
 
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
 use synod_model_check::{
@@ -19,7 +19,7 @@ use synod_protocol::{
     verdicts::{Verdict, Verdicts},
 };
 
-pub use crate::data::model_check::{CheckReport, Found, FurtherWalks, OptionError, Options, Recovery};
+pub use crate::data::model_check::{CheckReport, Found, OptionError, Options, Recovery, Sampled};
 use crate::{
     byzantine,
     simulated::{Simulated, invariant_names},
@@ -35,6 +35,7 @@ pub(crate) mod faults;
 pub use faults::split_wipes;
 
 pub(crate) mod recovery;
+pub(crate) mod sample;
 #[cfg(feature = "stateright")]
 pub(crate) mod for_stateright;
 #[cfg(feature = "stateright")]
@@ -264,6 +265,7 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
 pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, OptionError> {
     let (scope, faults) = own_scope::<A>(options)?;
     let cluster = cluster::<A, A::Memory>(scope).with_faults(faults).with_symmetry(A::SYMMETRY);
+    let cluster = cluster.unreduced(options.is_unreduced);
     let coverage = cluster.coverage();
     let mut checked = cluster.check(options.engine, options.threads, &options.limits, &|_| true)?;
     // `Checked` has no other way to say that it proves nothing.
@@ -319,11 +321,67 @@ type Search<N, M> = fn(
     skipped: &mut Verdicts,
 ) -> Result<Checked<N>, CheckError>;
 
-/// Runs `search` on a scope, and builds the report: the bounds, the checked and unchecked properties, and any
-/// counterexample.
+/// Searches a scope, and samples beyond it if the options ask for that.
 fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
     faults: FaultModel<A::Node>,
+    symmetry: Option<Symmetry<A::Node, M>>,
+    search: Search<A::Node, M>,
+    options: &Options,
+    should_continue: &(dyn Fn(Counts) -> bool + Sync),
+) -> Result<CheckReport, OptionError> {
+    // All searches share the time limit.
+    let began = Instant::now();
+    let should_continue =
+        |counts| should_continue(counts) && options.limits.time.is_none_or(|max| began.elapsed() < max);
+    let search_with = |engine, states| {
+        let options = Options { engine, limits: Limits { states, ..options.limits }, ..options.clone() };
+        search_scope::<A, M>(&scope, &faults, symmetry, search, &options, &should_continue)
+    };
+    if !options.looks_further {
+        return search_with(options.engine, options.limits.states);
+    }
+
+    let first_states = options.limits.states.unwrap_or(u64::MAX).min(sample::states_before_sampling::<A>());
+    let first = search_with(options.engine, Some(first_states))?;
+    if first.found.is_some() {
+        return Ok(first);
+    }
+
+    let max_steps = sample::max_steps(options.limits.states, first.is_exhausted);
+    let is_pinned = options.nodes.is_some();
+    let (totals, mut found) =
+        sample::untimed_runs::<A>(&scope, is_pinned, options.recovery, max_steps, &|steps| {
+            should_continue(Counts { generated: first.counts.generated + steps, ..first.counts })
+        });
+    let mut sampled = Sampled { untimed_steps: totals.steps, walk_steps: 0 };
+    // Only the model's own walks can evaluate a watch.
+    let needs_walks = totals.steps == 0 || !M::ALWAYS.is_empty();
+    if needs_walks && found.is_none() && !first.is_exhausted {
+        let walks = search_with(Engine::Simulation { seed: 1 }, Some(max_steps / sample::STEPS_PER_ACTION))?;
+        sampled.walk_steps = walks.counts.generated;
+        found = walks.found;
+    }
+
+    let has_reached_limit = options.limits.states == Some(first_states);
+    let is_finished =
+        found.is_some() || first.is_exhausted || has_reached_limit || !should_continue(first.counts);
+    let mut report = if is_finished {
+        CheckReport { found, ..first }
+    } else {
+        search_with(options.engine, options.limits.states)?
+    };
+    if let Some(why) = totals.undecided {
+        report.mark_gap(A::promise().property(), &why);
+    }
+    Ok(CheckReport { sampled, ..report })
+}
+
+/// Runs `search` on a scope, and builds the report: the bounds, the checked and unchecked properties, and any
+/// counterexample.
+fn search_scope<A: Simulated, M: Watch<A::Node>>(
+    scope: &Scope<A::Node>,
+    faults: &FaultModel<A::Node>,
     symmetry: Option<Symmetry<A::Node, M>>,
     search: Search<A::Node, M>,
     options: &Options,
@@ -336,19 +394,15 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     if faults.wipes > 0 {
         budget.push(("wipes", faults.wipes));
     }
-    let restrictions = if scope.budget.crashes > 0 { faults::describe(&faults) } else { String::new() };
+    let restrictions = if scope.budget.crashes > 0 { faults::describe(faults) } else { String::new() };
 
-    let build = |budget: Budget| {
-        let scope = Scope { budget, ..scope.clone() };
-        let mut cluster = cluster::<A, M>(scope).with_faults(faults.clone()).with_symmetry(symmetry);
-        if const { M::ALWAYS.is_empty() } && options.engine != (Engine::Dfs { symmetry: true }) {
-            cluster = invariants::with_stateless::<A, M>(cluster);
-        }
-        recovery::with_recovery::<A, M>(cluster, options.recovery).map_err(OptionError::Unsupported)
-    };
-    let further_budget = if options.looks_further { faults::further_budget::<A>(&scope) } else { None };
-    let further = further_budget.map(build).transpose()?;
-    let cluster = build(scope.budget)?.with_walks(options.walks).with_further(further);
+    let mut cluster = cluster::<A, M>(scope.clone()).with_faults(faults.clone()).with_symmetry(symmetry);
+    if const { M::ALWAYS.is_empty() } && options.engine != (Engine::Dfs { symmetry: true }) {
+        cluster = invariants::with_stateless::<A, M>(cluster);
+    }
+    let cluster =
+        recovery::with_recovery::<A, M>(cluster, options.recovery).map_err(OptionError::Unsupported)?;
+    let cluster = cluster.unreduced(options.is_unreduced);
     let coverage = cluster.coverage();
     let opening_steps = cluster.opening().len() as u64;
 
@@ -370,12 +424,12 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     let run_to_goal = checked
         .goal_path
         .zip(goal)
-        .map(|(actions, goal)| to_actions::run_to_goal::<A>(&scope, &actions, goal));
+        .map(|(actions, goal)| to_actions::run_to_goal::<A>(scope, &actions, goal));
     let found_violation = checked.counterexample.as_ref().map(|found| {
-        let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);
-        Found { counterexample, depth: found.actions.len(), can_be_replayed }
+        let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(scope, found);
+        Found { counterexample, depth: found.actions.len(), can_be_replayed, sampled_by: None }
     });
-    let bounds = describe_bounds(&scope, opening_steps, options.engine, &restrictions);
+    let bounds = describe_bounds(scope, opening_steps, checked.has_used_symmetry, &restrictions);
 
     let mut report = CheckReport {
         scope: scope.name,
@@ -390,10 +444,9 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         sometimes: checked.sometimes,
         found: found_violation,
         shown: run_to_goal,
-        walk_steps: coverage.walk_steps(),
-        further: further_budget.and_then(|budget| FurtherWalks::of(budget, &coverage)),
+        sampled: Sampled::default(),
         gap: None,
-        calls_never_made: calls_never_made::<A>(&scope, &coverage),
+        calls_never_made: calls_never_made::<A>(scope, &coverage),
     };
 
     let promise = A::promise();
@@ -429,7 +482,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         if let Some((name, reason)) = recovery::gap(options.recovery, &coverage) {
             report.mark_gap(name, reason);
         }
-        for (name, reason) in recovery::out_of_scope::<A>(&scope, options.recovery) {
+        for (name, reason) in recovery::out_of_scope::<A>(scope, options.recovery) {
             report.mark_unchecked(name, reason);
         }
     }
@@ -449,7 +502,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
 fn describe_bounds<N: Node>(
     scope: &Scope<N>,
     opening_steps: u64,
-    engine: Engine,
+    has_used_symmetry: bool,
     restrictions: &str,
 ) -> String {
     let calls: usize = scope.scripts.iter().map(Vec::len).sum();
@@ -457,10 +510,7 @@ fn describe_bounds<N: Node>(
         0 => "from the first boot".to_owned(),
         steps => format!("after {} that are always the same", count(steps, "step")),
     };
-    let nodes = match engine {
-        Engine::Dfs { symmetry: true } => "interchangeable nodes (symmetry)",
-        _ => "nodes",
-    };
+    let nodes = if has_used_symmetry { "interchangeable nodes (symmetry)" } else { "nodes" };
     let byzantine_nodes =
         scope.liars.sentences().into_iter().fold(String::new(), |all, one| all + "; " + &one);
 

@@ -19,7 +19,8 @@ use synod_simulator::{
 use crate::{
     byzantine::{self, ByzantineModel},
     data::{
-        AutoSteps, ConvertedSteps, Counterexample, Found, Line, Replayed, Scene, Shrunk, Until, live::Cluster,
+        AutoSteps, ConvertedSteps, Counterexample, Found, Line, Replayed, RunKind, Scene, Shrunk, Until,
+        live::Cluster,
     },
     load::WorkloadParams,
     promise::Scale,
@@ -90,7 +91,7 @@ pub struct Subject {
     /// violate.
     pub untimed_runs: fn(&Config, SearchProgress<'_>) -> Option<Violation>,
     /// Makes the same runs, and shrinks the violation that one ends in.
-    pub shrink_untimed_runs: fn(&Config) -> Option<Found>,
+    pub shrink_untimed_runs: fn(&Config) -> Option<(Found, RunKind)>,
     /// Runs a configuration.
     pub simulate: fn(&Config, &Json) -> Result<RunResult, ConfigError>,
     /// Runs a configuration and measures it, with or without the bytes of its messages.

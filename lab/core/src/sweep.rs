@@ -23,7 +23,10 @@ use tracing::dispatcher::with_default;
 
 use crate::{
     byzantine, commands, context,
-    counterexample::{Counterexample, MAX_ROWS, search},
+    counterexample::{
+        Counterexample, MAX_ROWS,
+        search::{self, RunKind},
+    },
     draw::{Overrides, draw},
     node_knobs,
     step_log::{self, logged},
@@ -361,24 +364,7 @@ const MAX_TIMED_ROWS: usize = 16;
 impl Report {
     /// Shrinks a seed and builds its report. Returns `None` if the seed violates nothing.
     pub fn of(subject: &Subject, options: &Options, folder: &Path, seed: u64) -> Option<Report> {
-        let config = draw(subject, seed, &options.faults, &options.overrides);
-        let node_config = options.overrides.node(subject, &config).ok()?;
-        let node_config = node_config.unwrap_or_else(|| (subject.random_node_settings)(&config));
-
-        // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the
-        // untimed runs, the mixed run, the run with large values.
-        let timed = determinism::counterexample_of(subject, &config, &node_config)
-            .or_else(|| search::investigate(subject, &config, &node_config));
-        let is_timed = timed.is_some();
-        let found = timed
-            .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?));
-        let mixed = if found.is_none() { options.mixed_config(subject, &config) } else { None };
-        let found = found.or_else(|| search::investigate(subject, mixed.as_ref()?, &node_config));
-        let large = if found.is_none() { options.large_values_run(subject, &config).ok()? } else { None };
-        let found = found.or_else(|| {
-            let (large, node_config) = large.as_ref()?;
-            search::investigate(subject, large, node_config)
-        })?;
+        let Failure { found, kind, settings_text } = options.investigate(subject, seed)?;
         let search::Found { counterexample, before: size_before_shrinking, effort } = &found;
 
         let name = format!("{}-seed-{seed}", subject.name);
@@ -388,26 +374,9 @@ impl Report {
         let mut lines = counterexample.replayed_headline(subject, *size_before_shrinking);
         // There is a note only if shrinking stopped at a limit.
         lines.extend(effort.note());
-        let settings_text = if is_timed {
-            format!("{config}{}", node_knobs::listed(&node_config))
-        } else if let Some((large, node_config)) = large {
-            lines.push(
-                "  found in this seed's run with large values, which `run --swarm` does not make".to_owned(),
-            );
-            format!("{large}{}", node_knobs::listed(&node_config))
-        } else if let Some(mixed) = mixed {
-            lines.push("  found in the mixed run of this seed, which `run --swarm` does not make".to_owned());
-            format!("{mixed}{}", node_knobs::listed(&node_config))
-        } else {
-            lines
-                .push("  found in an untimed run of this seed, which `run --swarm` does not make".to_owned());
-            // The nodes' settings may include the plan of the Byzantine nodes, which is not a setting.
-            format!(
-                "nodes = {}\n{}",
-                counterexample.nodes,
-                node_knobs::listed(byzantine::without_plan(&counterexample.node))
-            )
-        };
+        if kind != RunKind::Timed {
+            lines.push(format!("  found in {kind} of this seed, which `run --swarm` does not make"));
+        }
 
         lines.push(String::new());
         let max = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MAX_ROWS };
@@ -443,7 +412,50 @@ impl Report {
     }
 }
 
+/// The shrunk failure of a seed.
+pub(crate) struct Failure {
+    pub(crate) found: search::Found,
+    pub(crate) kind: RunKind,
+    /// The settings of the failing run, one on each line.
+    settings_text: String,
+}
+
 impl Options {
+    /// Repeats the runs of a seed in the sweep's order, and shrinks the first that fails.
+    pub(crate) fn investigate(&self, subject: &Subject, seed: u64) -> Option<Failure> {
+        let config = draw(subject, seed, &self.faults, &self.overrides);
+        let node_config = self.overrides.node(subject, &config).ok()?;
+        let node_config = node_config.unwrap_or_else(|| (subject.random_node_settings)(&config));
+
+        let failure = |found, kind, config: &Config, node_config: &Value| Failure {
+            found,
+            kind,
+            settings_text: format!("{config}{}", node_knobs::listed(node_config)),
+        };
+        let timed = |kind, config: &Config, node_config: &Value| {
+            Some(failure(search::investigate(subject, config, node_config)?, kind, config, node_config))
+        };
+        let untimed = || {
+            let (found, kind) =
+                search::investigate_untimed(subject, &self.untimed_config(subject, &config)?)?;
+            // The nodes' settings may include the plan of the Byzantine nodes, which is not a setting.
+            let settings = node_knobs::listed(byzantine::without_plan(&found.counterexample.node));
+            let settings_text = format!("nodes = {}\n{settings}", found.counterexample.nodes);
+            Some(Failure { found, kind, settings_text })
+        };
+
+        if let Some(found) = determinism::counterexample_of(subject, &config, &node_config) {
+            return Some(failure(found, RunKind::Timed, &config, &node_config));
+        }
+        timed(RunKind::Timed, &config, &node_config)
+            .or_else(untimed)
+            .or_else(|| timed(RunKind::Mixed, &self.mixed_config(subject, &config)?, &node_config))
+            .or_else(|| {
+                let (large, node_config) = self.large_values_run(subject, &config).ok()??;
+                timed(RunKind::LargeValues, &large, &node_config)
+            })
+    }
+
     /// Returns the command that runs this seed alone.
     pub fn again(&self, subject: &Subject, seed: u64) -> String {
         let mut again =

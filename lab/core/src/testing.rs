@@ -18,7 +18,7 @@ mod report;
 mod smaller_budget;
 mod steps;
 mod swept;
-pub use explored::{SearchLimits, explored};
+pub use explored::explored;
 #[cfg(feature = "stateright")]
 pub use model::model;
 pub use model_check::ModelCheck;
@@ -86,7 +86,7 @@ impl Sweep {
 /// gets a response, or there are too many states, and the message names a budget that can be exhausted.
 #[track_caller]
 pub fn explore<A: Simulated>(budget: &str, scripts: Vec<Vec<<A::Node as Node>::Request>>) {
-    model_check::conclude(explored::<A>(budget, scripts, &Test::this(), SearchLimits::default()));
+    model_check::conclude(explored::<A>(budget, scripts, &Test::this(), None));
 }
 
 /// Measures an algorithm without faults, as `synod measure ALGORITHM --faults none --over OVER --seeds SEEDS

@@ -6,10 +6,10 @@
 //!   arrived. Only `CrashModel::Both` lets a crash keep that record and lose the earlier message.
 //! * `Counter` counts requests on disk, with a response (`Command::IncrementAndReply`) or without.
 //!   `RollbackWatch` notices when a restart loses two of them.
+mod skip;
 #[cfg(feature = "stateright")]
 mod symmetry;
 mod toys;
-mod walks;
 
 #[cfg(feature = "stateright")]
 use std::time::Duration;
@@ -111,7 +111,7 @@ fn a_vote_that_is_written_is_kept_in_every_state() {
     for (text, unique, generated) in
         [("crashes=1,timers=2", 7_536, 19_879), ("drops=1,duplicates=1,timers=2", 11_131, 42_118)]
     {
-        let checked = check_all(correct_voters(text), Engine::Bfs);
+        let checked = check_all(correct_voters(text).unreduced(true), Engine::Bfs);
         assert_eq!(violated_property(&checked), "none", "{text}");
         assert!(checked.is_exhausted);
         assert_eq!((checked.counts.unique, checked.counts.generated), (unique, generated), "{text}");
@@ -442,7 +442,7 @@ fn a_request_on_its_way_may_come_twice() {
         requests_travel: true,
         ..counter(&[Command::IncrementSilently], "requests=1,duplicates=1,drops=1")
     };
-    let checked = check_all(Cluster::<_, ()>::new(scope, None), Engine::Bfs);
+    let checked = check_all(Cluster::<_, ()>::new(scope, None).unreduced(true), Engine::Bfs);
     // The states: not sent; in flight; lost; delivered; delivered with a copy in flight; that copy lost;
     // delivered twice.
     assert_eq!(checked.counts.unique, 7);

@@ -5,8 +5,12 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use synod_model_check::{CheckError, Cluster, CrashModel, Engine, Limits, Scope, Symmetry};
-use synod_protocol::{Caller, Effects, Names, Never, Node, NodeId, Renamed, macros::Message};
+use synod_model_check::{
+    CheckError, Cluster, CrashModel, Engine, Limits, Moment, Scope, Seen, Symmetry, Watch,
+};
+use synod_protocol::{
+    Caller, Effects, Input, Names, Never, Node, NodeId, Renamed, Violation, macros::Message,
+};
 
 use crate::{
     budget, check_all,
@@ -30,8 +34,8 @@ fn symmetric_voters<const PERSIST: bool>(budget_text: &str) -> Cluster<Voter<PER
 #[test]
 fn symmetric_states_are_counted_once() {
     let counts = ["crashes=1,timers=1", "crashes=1,timers=2"].map(|budget_text| {
-        let full = check_all(voters::<DURABLE_VOTES>(budget_text), UNREDUCED);
-        let reduced = check_all(symmetric_voters::<DURABLE_VOTES>(budget_text), SYMMETRIC);
+        let full = check_all(voters::<DURABLE_VOTES>(budget_text).unreduced(true), UNREDUCED);
+        let reduced = check_all(symmetric_voters::<DURABLE_VOTES>(budget_text).unreduced(true), SYMMETRIC);
         assert!(full.is_exhausted && reduced.is_exhausted);
         assert_eq!((violated_property(&full), violated_property(&reduced)), ("none", "none"));
         (full.counts.unique, reduced.counts.unique)
@@ -48,10 +52,20 @@ fn the_reduced_search_still_finds_a_violation_with_its_path() {
 }
 
 #[test]
-fn the_test_of_the_symmetry_can_be_stopped_and_then_proves_nothing() {
-    let cluster = symmetric_voters::<DURABLE_VOTES>("timers=1");
-    let stopped = cluster.check(SYMMETRIC, THREADS, &Limits::default(), &|_| false).expect("it is symmetric");
-    assert_eq!((stopped.is_exhausted, stopped.counts.unique), (false, 0));
+fn breadth_first_search_uses_the_symmetry_and_finds_one_shortest_path_on_any_threads() {
+    let correct = || symmetric_voters::<DURABLE_VOTES>("crashes=1,timers=2");
+    let reduced = check_all(correct(), Engine::Bfs);
+    assert!(reduced.has_used_symmetry);
+    assert_eq!(reduced.counts.unique, check_all(correct(), SYMMETRIC).counts.unique);
+
+    let [one, three] = [1, 3].map(|threads| {
+        let wrong = symmetric_voters::<VOLATILE_VOTES>("crashes=1,timers=2");
+        let checked =
+            wrong.check(Engine::Bfs, threads, &Limits::default(), &|_| true).expect("it can be checked");
+        checked.counterexample.map(|found| (found.violation, found.actions)).expect("it is violated")
+    });
+    assert_eq!((&*one.0.property, one.1.len()), (ONE_LEADER, 8));
+    assert_eq!(one, three);
 }
 
 #[test]
@@ -76,16 +90,52 @@ fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     assert_eq!(refused(ordered), CheckError::OutputsInOrder);
 
     // This cluster has two nodes, and no settings, invariants or history check.
-    let asymmetric = Cluster::<FollowsHigherId, ()>::new(
-        Scope::new("elders", description, 2, (), budget("timers=1")),
-        None,
-    );
-    let asymmetric = asymmetric.with_symmetry(Some(Symmetry::new()));
-    let error = asymmetric
+    let asymmetric = || {
+        let scope = Scope::new("elders", description, 2, (), budget("timers=1"));
+        Cluster::<FollowsHigherId, ()>::new(scope, None).with_symmetry(Some(Symmetry::new()))
+    };
+    let error = asymmetric()
         .check(SYMMETRIC, THREADS, &Limits::default(), &|_progress| KEEP_GOING)
         .expect_err("it is found out");
     assert!(matches!(error, CheckError::TellsNodesApart(_)), "{error}");
     assert!(error.to_string().contains("Hello"), "{error}");
+
+    // Breadth-first search starts again without the symmetry.
+    let [default, plain] = [Engine::Bfs, UNREDUCED].map(|engine| check_all(asymmetric(), engine));
+    assert!(default.is_exhausted && !default.has_used_symmetry);
+    assert_eq!(default.counts.unique, plain.counts.unique);
+}
+
+/// Remembers who has timed out last, and objects only if n3 does so twice in a row.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Biased(Option<NodeId>);
+
+impl Watch<Voter<DURABLE_VOTES>> for Biased {
+    const ALWAYS: &'static [&'static str] = &["Patient"];
+    const SOMETIMES: &'static [&'static str] = &[];
+
+    fn watch(&mut self, moment: &Moment<'_, Voter<DURABLE_VOTES>>, _: &mut Seen) -> Result<(), Violation> {
+        let Some(Input::Timer(_)) = moment.input else { return Ok(()) };
+        let previous = self.0.replace(moment.node);
+        if moment.node == NodeId(3) && previous == self.0 {
+            return Err(Violation::new("Patient", "n3 has timed out again"));
+        }
+        Ok(())
+    }
+}
+
+impl Renamed for Biased {
+    fn renamed(&self, names: &Names) -> Self {
+        Biased(self.0.renamed(names))
+    }
+}
+
+#[test]
+fn a_watch_that_tells_nodes_apart_sees_all_states() {
+    let scope = Scope::new("votes", "", 3, 3, budget("timers=2"));
+    let cluster = Cluster::<_, Biased>::new(scope, None).with_symmetry(Some(Symmetry::new()));
+    let checked = check_all(cluster, Engine::Bfs);
+    assert_eq!((violated_property(&checked), checked.has_used_symmetry), ("Patient", false));
 }
 
 #[test]

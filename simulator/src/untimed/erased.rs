@@ -36,6 +36,8 @@ pub(super) trait ErasedCluster {
     fn any_client(&self, draws: &mut Draws) -> ClientId;
     /// Prefers a client that waits for no answer.
     fn idle_client(&self, draws: &mut Draws) -> ClientId;
+    /// Returns whether the client has an open call.
+    fn is_waiting(&self, client: ClientId) -> bool;
     fn is_up(&self, node: NodeId) -> bool;
     /// Returns whether the node must never crash.
     fn is_spared(&self, node: NodeId) -> bool;
@@ -51,8 +53,6 @@ pub(super) trait ErasedCluster {
     /// Returns what was sent since the last call of this method, without the copies that deliveries left
     /// behind.
     fn newly_sent(&mut self) -> Vec<Address>;
-    /// Returns whether the message has not left its sender, because the records before it are not synced.
-    fn waits_for_disk(&self, address: &Address) -> bool;
     /// Returns a coarse summary of the node's state, by which the guided search recognises new states.
     fn view_summary(&self, node: NodeId) -> ViewSummary;
     /// Returns a set of bits for the kinds of effect that nodes had since the last call of this method.
@@ -167,8 +167,12 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
 
     fn idle_client(&self, draws: &mut Draws) -> ClientId {
         let clients = (1..=self.options.clients).map(ClientId);
-        let idle: Vec<_> = clients.filter(|id| self.cluster.node_of_open_call(*id).is_none()).collect();
+        let idle: Vec<_> = clients.filter(|id| !self.is_waiting(*id)).collect();
         draws.pick(&idle).copied().unwrap_or_else(|| self.any_client(draws))
+    }
+
+    fn is_waiting(&self, client: ClientId) -> bool {
+        self.cluster.node_of_open_call(client).is_some()
     }
 
     fn is_up(&self, node: NodeId) -> bool {
@@ -213,11 +217,6 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     fn newly_sent(&mut self) -> Vec<Address> {
         let flights = self.cluster.flights();
         flights.since(mem::replace(&mut self.first_unseen_ticket, flights.next_ticket), &|_link| true)
-    }
-
-    fn waits_for_disk(&self, address: &Address) -> bool {
-        // A message gets its packet id only when it leaves the sender.
-        self.cluster.flights().find(address).is_some_and(|flight| flight.packet.is_none())
     }
 
     fn view_summary(&self, node: NodeId) -> ViewSummary {

@@ -10,12 +10,14 @@
 //! That takes a few hundred bytes whatever the nodes hold, works for libraries that cannot be cloned, and
 //! lets a failure shrink like that of any other walk.
 //!
+//! The styles that have lately found new states get more of the walks.
+//!
 //! The caller owns the cluster. In a loop, it asks for a [`Plan`], walks it, and passes each branch to
 //! `Guide::learn`.
 use std::collections::BTreeMap;
 
 use super::seeds::Purpose;
-use super::walk::{FeatureHit, WalkSegment, Walker};
+use super::walk::{FeatureHit, STYLES, Style, WalkSegment, Walker};
 use crate::Draws;
 
 /// The search starts this share of its plans at boot, to reach new regions of the state space.
@@ -30,6 +32,16 @@ const MOVES_PER_BRANCH: u32 = 15;
 
 /// A branch has the style that led to its start with this probability, and otherwise a new one.
 const SAME_STYLE_CHANCE: f64 = 0.4;
+
+/// A style keeps at least this share of its walks, however little it finds.
+const MIN_SHARE: f64 = 0.2;
+
+/// A style's last branch has this weight in its yield, so the yield covers about fifty branches.
+const WEIGHT_OF_LAST_BRANCH: f64 = 0.02;
+
+/// A search has dried up if it has taken this many steps for at most one in [`DRY_RATIO`] of its states.
+const DRY_STEPS: u64 = 100_000;
+const DRY_RATIO: u64 = 30;
 
 /// States that take more segments to reach are not kept.
 const MAX_SEGMENTS: usize = 16;
@@ -83,18 +95,38 @@ pub struct Guide {
     states: Vec<KeptState>,
     /// The index in `states` for each feature.
     state_by_feature: BTreeMap<u64, usize>,
+    /// The recent finds and cost of each of the `STYLES`.
+    yields: [Yield; STYLES.len()],
+    /// The counts at which the search was last tested for having dried up, or `None` if it is to use all its
+    /// budget.
+    last_test: Option<Searched>,
     searched: Searched,
 }
 
+#[derive(Clone, Copy)]
+struct Yield {
+    states: f64,
+    steps: f64,
+}
+
+impl Yield {
+    fn rate(self) -> f64 {
+        self.states / self.steps
+    }
+}
+
 impl Guide {
-    /// Begins a search with a budget of steps, and a limit on the bytes of its kept states.
-    pub fn new(seed: u64, budget: u64, memory: u64) -> Guide {
+    /// Begins a search with a budget of steps, and a limit on the bytes of its kept states. If it
+    /// `may_dry_up`, it ends once it finds hardly any new states.
+    pub fn new(seed: u64, budget: u64, memory: u64, may_dry_up: bool) -> Guide {
         Guide {
             draws: Purpose::GuidedSearch.draws(seed),
             budget,
             max_states: memory / STATE_BYTES,
             states: Vec::new(),
             state_by_feature: BTreeMap::new(),
+            yields: [Yield { states: 1.0, steps: 100.0 }; STYLES.len()],
+            last_test: may_dry_up.then(Searched::default),
             searched: Searched::default(),
         }
     }
@@ -114,32 +146,56 @@ impl Guide {
         self.searched.unrepeated += 1;
     }
 
-    /// Returns what to walk next, or `None` if the budget is spent.
+    /// Returns what to walk next, or `None` if the search is over.
     pub fn plan(&mut self) -> Option<Plan> {
-        if self.searched.steps >= self.budget {
+        if self.searched.steps >= self.budget || self.has_dried_up() {
             return None;
         }
 
-        let draws = &mut self.draws;
-        if self.states.is_empty() || draws.chance(FROM_BOOT_SHARE) {
-            return Some(Plan { start: Vec::new(), branches: vec![WalkSegment::drawn(draws)] });
+        if self.states.is_empty() || self.draws.chance(FROM_BOOT_SHARE) {
+            return Some(Plan { start: Vec::new(), branches: vec![self.draw_segment()] });
         }
 
+        let draws = &mut self.draws;
         let sample = (0..SAMPLE_SIZE).map(|_| draws.below(self.states.len() as u64) as usize);
         let rarest = sample.min_by_key(|index| self.states[*index].visits)?;
         let state = &mut self.states[rarest];
         state.visits += BRANCHES as u64;
 
-        let last_style = state.walk.last()?.style;
+        let start = state.walk.to_vec();
+        let last_style = start.last()?.style;
         let branch = |_| {
-            let style = if draws.chance(SAME_STYLE_CHANCE) { last_style } else { draws.bits() };
-            WalkSegment { style, seed: draws.bits(), moves: MOVES_PER_BRANCH }
+            let drawn = self.draw_segment();
+            let style = if self.draws.chance(SAME_STYLE_CHANCE) { last_style } else { drawn.style };
+            WalkSegment { style, moves: MOVES_PER_BRANCH, ..drawn }
         };
-        Some(Plan { start: state.walk.to_vec(), branches: (0..BRANCHES).map(branch).collect() })
+        Some(Plan { start, branches: (0..BRANCHES).map(branch).collect() })
     }
 
-    /// Keeps the states that the walker has passed on this branch, and returns whether any was new.
-    pub fn learn(&mut self, start: &[WalkSegment], branch: WalkSegment, walker: &Walker) -> bool {
+    /// Draws a segment. The chance of its style grows with the rate at which that finds new states.
+    fn draw_segment(&mut self) -> WalkSegment {
+        let best_rate = self.yields.iter().map(|style| style.rate()).fold(f64::MIN_POSITIVE, f64::max);
+        loop {
+            let segment = WalkSegment::drawn(&mut self.draws);
+            let share = self.yields[Style::family(segment.style)].rate() / best_rate;
+            if self.draws.chance(share.max(MIN_SHARE)) {
+                return segment;
+            }
+        }
+    }
+
+    fn has_dried_up(&mut self) -> bool {
+        let Some(last) = self.last_test.filter(|last| self.searched.steps - last.steps >= DRY_STEPS) else {
+            return false;
+        };
+        self.last_test = Some(self.searched);
+        (self.searched.states - last.states) * DRY_RATIO <= self.searched.states
+    }
+
+    /// Keeps the states that the walker has passed on this branch of so many steps, and returns whether any was
+    /// new.
+    pub fn learn(&mut self, start: &[WalkSegment], branch: WalkSegment, steps: u64, walker: &Walker) -> bool {
+        self.spend(steps);
         let states_before = self.states.len();
         let may_keep = start.len() < MAX_SEGMENTS;
 
@@ -170,6 +226,11 @@ impl Guide {
                 }
             }
         }
-        self.states.len() > states_before
+
+        let new_states = self.states.len() - states_before;
+        let style = &mut self.yields[Style::family(branch.style)];
+        style.states += WEIGHT_OF_LAST_BRANCH * (new_states as f64 - style.states);
+        style.steps += WEIGHT_OF_LAST_BRANCH * (steps.max(1) as f64 - style.steps);
+        new_states > 0
     }
 }

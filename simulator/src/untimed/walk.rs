@@ -25,10 +25,14 @@ use super::{Action, LostDisks, UntimedCluster, WalkOptions};
 use crate::{Draws, ReuseResponse};
 
 mod style;
-use style::{Stimulus, Style};
+use style::Stimulus;
+pub(super) use style::{STYLES, Style};
 
 mod network;
 use network::{HeldMessages, Packet};
+
+mod ambush;
+use ambush::Ambush;
 
 mod features;
 pub(super) use features::FeatureHit;
@@ -84,6 +88,7 @@ pub struct Walker {
     last: Option<(Stimulus, NodeId)>,
     /// Coarse hashes of steps and states, by which a guided search tells new states from known ones.
     features: Features,
+    ambush: Ambush,
     /// Packets get rising tickets as they are sent. This is the first that the walk has not seen.
     first_unseen_ticket: u64,
 }
@@ -173,6 +178,7 @@ impl Walk<'_> {
             self.repartition();
         }
 
+        self.prepare_ambush();
         let Some((stimulus, node)) = burst.or_else(|| self.draw_stimulus()) else { return };
         let Some(node) = self.apply(stimulus, node).filter(|node| self.all_nodes.contains(node)) else {
             return;
@@ -224,7 +230,7 @@ impl Walk<'_> {
 
         let mut leaders = self.cluster.preferred_targets();
         let chance_of_leader = match stimulus {
-            Stimulus::Call | Stimulus::Retry => 0.8,
+            Stimulus::Call | Stimulus::ManyCalls | Stimulus::Retry => 0.8,
             Stimulus::Timer => 0.2,
             _ => 0.0,
         };
@@ -257,6 +263,14 @@ impl Walk<'_> {
             Stimulus::Timeouts => self.time_out(node),
             // Time passes on the node's side of the partition, until the next timer there is due.
             Stimulus::Time => return self.fire_next(&self.side_of(node)),
+            Stimulus::ManyCalls => {
+                let mut node = node;
+                for _ in 0..MANY_CALLS {
+                    node = self.call(node);
+                    self.deliver_within(&self.side_of(node));
+                }
+                return Some(node);
+            }
             Stimulus::Call => return Some(self.call(node)),
             Stimulus::Retry => {
                 // A request that stays in flight may arrive after its client has made later calls.
@@ -278,6 +292,7 @@ impl Walk<'_> {
                 let may_wipe = self.draws.chance(0.5);
                 self.restart(node, may_wipe);
             }
+            Stimulus::Serve => return self.serve(),
         }
         Some(node)
     }
@@ -304,6 +319,48 @@ impl Walk<'_> {
             self.cluster.fire(node, &|_| true);
             self.after_step(node, &"timeouts");
         }
+    }
+
+    /// Lets the larger side of the partition work until it has answered a call, for example by electing a
+    /// leader. Returns one of its nodes.
+    fn serve(&mut self) -> Option<NodeId> {
+        let is_healed = self.draws.chance(self.style.healed);
+        let group = if is_healed { self.all_nodes.to_vec() } else { self.walker.side.clone() };
+        let client = self.cluster.idle_client(&mut self.draws);
+
+        for nth in 0..MAX_TRIES {
+            let mut leaders = self.cluster.preferred_targets();
+            leaders.retain(|id| group.contains(id));
+            let node = *self.draws.pick(if leaders.is_empty() { &group } else { &leaders })?;
+            if nth == 0 {
+                self.cluster.start_call(client, node, &mut self.draws);
+            } else {
+                let arrives_at_once = true;
+                self.cluster.retry(client, node, arrives_at_once);
+            }
+            self.after_step(node, &"call");
+            self.deliver_within(&group);
+            if !self.cluster.is_waiting(client) || self.pending.is_interrupted {
+                return Some(node);
+            }
+
+            // Timers that fire in their order are mostly heartbeats, so at first all nodes may give up waiting.
+            if nth == 0 && self.draws.chance(0.7) {
+                for &node in &group {
+                    self.cluster.fire(node, &|_| true);
+                    self.after_step(node, &"timeouts");
+                }
+                self.deliver_within(&group);
+            }
+            for _ in 0..2 {
+                if self.pending.is_interrupted {
+                    return Some(node);
+                }
+                self.fire_next(&group);
+                self.deliver_within(&group);
+            }
+        }
+        group.first().copied()
     }
 
     /// Fires the timer that is due first in the group, and returns its node.
@@ -340,7 +397,7 @@ impl Walk<'_> {
 
         let wipes = may_wipe && self.style.wipes && self.cluster.may_wipe(node);
         // The crash loses up to this many unsynced disk records, and the messages that wait for them.
-        let lose = if wipes || self.draws.chance(0.4) { 0 } else { 1 + self.draws.below(8) };
+        let lose = if wipes { 0 } else { LOST_RECORDS[self.draws.below(LOST_RECORDS.len() as u64) as usize] };
         self.cluster.crash(node, lose);
         // The cluster skips a crash that would exceed its limit on the nodes that are down.
         if self.cluster.is_up(node) {
@@ -380,6 +437,16 @@ impl Walk<'_> {
         self.pending = faults_of_move;
     }
 }
+
+/// A crash loses one of these numbers of records. A single one is frequent, because it tears a step that has
+/// written two.
+const LOST_RECORDS: [u64; 8] = [0, 0, 0, 1, 1, 1, 2, 8];
+
+/// This many calls pass the small thresholds with which an algorithm is tested, such as that of a snapshot.
+const MANY_CALLS: u32 = 10;
+
+/// A client that waits for a new leader tries this often, and two timers fire after each try.
+const MAX_TRIES: u32 = 12;
 
 /// A recovery in a healthy network waits for at most this many timers.
 const MAX_RECOVERY_TIMERS: u32 = 12;

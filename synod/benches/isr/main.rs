@@ -24,7 +24,7 @@ fn main() -> ExitCode {
     scope.opening = vec![Opening::Settle];
 
     let check = ModelCheck::<glue::Isr>::of_scope(scope).client([Produce]).client([Produce]).wipes(1);
-    let result = check.min_depth(1).run().inspect_err(|report| println!("{report}"));
+    let result = check.look_further().run().inspect_err(|report| println!("{report}"));
     ExitCode::from(u8::from(result.is_err()))
 }
 

@@ -15,7 +15,7 @@ use synod::{
 use synod_lab::{
     Draws, Invariants, Subject,
     meter::{Meter, Readings},
-    testing::{SearchLimits, Sweep, explored},
+    testing::{Sweep, explored},
 };
 
 /// The choices so far.
@@ -167,7 +167,7 @@ fn untimed_runs_choose_by_their_seeds_and_pin_what_they_chose() {
         configs.filter(|config| (subject.untimed_runs)(config, &mut |_| true).is_some()).collect();
     assert!((1..40).contains(&failing.len()), "{} of 40 seeds fail", failing.len());
     for config in failing {
-        let found = (subject.shrink_untimed_runs)(&config).expect("the list replays").counterexample;
+        let found = (subject.shrink_untimed_runs)(&config).expect("the list replays").0.counterexample;
         let replayed = (subject.replay)(&found, Default::default()).expect("it is a list of actions");
         assert_eq!((replayed.violation.as_ref(), replayed.skipped), (Some(&found.violation), None));
         // A request and a message are left with their choices, and perhaps a restart that delays the request.
@@ -179,7 +179,7 @@ fn untimed_runs_choose_by_their_seeds_and_pin_what_they_chose() {
 fn the_model_checker_tries_every_choice_and_refuses_endless_ones() {
     fn check<const DEFECT: u8>() -> Result<Option<String>, String> {
         let test = crate::test("dice");
-        explored::<Dice<DEFECT>>("requests=1,crashes=1", vec![vec![()]], &test, SearchLimits::default())
+        explored::<Dice<DEFECT>>("requests=1,crashes=1", vec![vec![()]], &test, None)
     }
     assert_eq!(check::<RIGHT>(), Ok(None));
     check_report(&check::<SHOWS>().expect_err("the invariant is violated"));

@@ -1,18 +1,15 @@
 //! Tests exhaustive model checks, and the report of an incomplete one.
 use insta::assert_snapshot;
 use synod::{Algorithm, Promise, Simulated, protocol::*};
-use synod_lab::{
-    Draws, Invariants,
-    testing::{SearchLimits, explored},
-};
+use synod_lab::{Draws, Invariants, testing::explored};
 
 use crate::{
     abd::{self, Abd},
     toy::{self, Ask, MUTE, Msg, NONE, Toy},
 };
 
-/// These limits stop the exhaustive search early, and leave the rest to random walks.
-const LITTLE: SearchLimits = SearchLimits { first: 500, walked: 400_000, most: 5_000 };
+/// This limit stops the exhaustive search early.
+const LITTLE: Option<u64> = Some(5_000);
 
 fn read_and_write() -> Vec<Vec<abd::Ask>> {
     vec![vec![abd::Ask::Write(7)], vec![abd::Ask::Read]]
@@ -31,29 +28,25 @@ fn a_search_that_is_cut_off_fails_and_names_a_budget_that_passes() {
 
 /// The bug is too deep for a breadth-first search.
 #[test]
-fn what_needs_many_steps_is_found_by_random_walks() {
+fn what_needs_many_steps_is_found_by_sampling() {
     const FORGETS: bool = true;
-    let found =
-        explored::<Abd<FORGETS>>("crashes=1,requests=2", read_and_write(), &crate::test("forgets"), LITTLE);
+    let check =
+        synod::ModelCheck::<Abd<FORGETS>>::new("crashes=1,requests=2".parse().expect("it is a budget"));
+    let found = read_and_write()
+        .into_iter()
+        .fold(check, synod::ModelCheck::client)
+        .max_states(5_000)
+        .look_further()
+        .run();
     let report = found.expect_err("what was written is forgotten");
     assert!(report.contains("Linearizability violated") && report.contains("CRASHES"), "{report}");
 }
 
 #[test]
 fn a_cluster_that_answers_nobody_breaks_no_promise_and_fails() {
-    let silent = explored::<Toy<MUTE>>(
-        "requests=1",
-        vec![vec![Ask::Get]],
-        &crate::test("mute"),
-        SearchLimits::default(),
-    );
+    let silent = explored::<Toy<MUTE>>("requests=1", vec![vec![Ask::Get]], &crate::test("mute"), None);
     assert_snapshot!(silent.unwrap_err(), @"no client was ever answered, so the consistency check tested nothing. The budget is crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0. The algorithm's fault model lets no timer fire early, so elect a leader in an `Opening`");
-    let idle = explored::<Toy<NONE>>(
-        "crashes=1",
-        vec![vec![Ask::Get]],
-        &crate::test("idle"),
-        SearchLimits::default(),
-    );
+    let idle = explored::<Toy<NONE>>("crashes=1", vec![vec![Ask::Get]], &crate::test("idle"), None);
     assert_snapshot!(idle.unwrap_err(), @"the clients have 1 call to make, and the budget has no `requests`, so none would be sent: add requests=1");
 }
 
@@ -95,12 +88,7 @@ impl<const INVARIANT: u8> Simulated for Watched<INVARIANT> {
 }
 
 fn put<const INVARIANT: u8>(name: &str, budget: &str) -> Result<Option<String>, String> {
-    explored::<Watched<INVARIANT>>(
-        budget,
-        vec![vec![Ask::Put(7)]],
-        &crate::test(name),
-        SearchLimits::default(),
-    )
+    explored::<Watched<INVARIANT>>(budget, vec![vec![Ask::Put(7)]], &crate::test(name), None)
 }
 
 /// Checks that copies arrive in the order of node ids. A `last` of n9, which is no node of the cluster, turns

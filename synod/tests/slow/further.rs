@@ -1,9 +1,7 @@
-//! The budgets that the user has not written: that of the default scope, that of the walks which look
-//! further, and the one that a report recommends.
+//! The budgets that the user has not written: that of the default scope, and none at all for `look_further`.
 use insta::assert_snapshot;
 use synod::{Entry, prelude::*};
 use synod_lab::explore::{Limits, Options};
-use synod_model_check::WalkPlan;
 
 use crate::assert_says;
 
@@ -87,15 +85,11 @@ fn check<A: Simulated<Node = Server>>(budget: &str) -> ModelCheck<A> {
 #[test]
 fn a_test_exceeds_its_budget_only_on_request() {
     let within = check::<Tolerant>("timers=1,requests=1").min_depth(4).run().expect("one timer is harmless");
-    // A budget without the timer would answer no client, so none is recommended.
-    assert_snapshot!(within.expect("the search is incomplete"), @"cargo test further::a_test_exceeds_its_budget_only_on_request: no violation found; the search is incomplete: exhaustive to depth 4 (3143 states), then random walks (3000 steps). Use a smaller budget or fewer requests for an exhaustive search");
+    assert_snapshot!(within.expect("the search is incomplete"), @"");
     assert_says(&check::<Tolerant>("requests=1").run().expect_err("it tests nothing"), &["timers=2"]);
 
     let further = check::<Tolerant>("timers=1,requests=1").look_further().run().expect_err("it panics");
-    assert_says(
-        &further,
-        &["a third timeout", "`look_further`, with the budget \"crashes=1,timers=8,requests=1\""],
-    );
+    assert_says(&further, &["a third timeout", "found by `look_further` in an untimed walk"]);
     let given = check::<Tolerant>("timers=3,requests=1").run().expect_err("it panics");
     assert_says(&given, &["found within the budget \"timers=3,requests=1\""]);
 }
@@ -109,40 +103,33 @@ fn a_search_that_is_cut_off_passes_only_at_a_depth_that_the_test_accepts() {
 }
 
 #[test]
-fn walks_look_further_after_a_search_that_finishes_and_after_one_that_is_soon_cut_off() {
+fn a_check_looks_further_after_a_search_that_finishes() {
     let idle = || ModelCheck::<Tolerant>::new(Budget { crashes: 1, ..Budget::default() });
     assert!(idle().run().is_ok());
     assert_says(&idle().look_further().run().expect_err("it panics"), &["a third timeout"]);
-
-    let short = check::<Declared<true, true>>("timers=1,requests=1").look_further().run();
-    assert_says(
-        &short.expect("it trusts its timers").expect("it has a note"),
-        &["(1500 steps, and 1500 with"],
-    );
 }
 
 #[test]
-fn walks_look_further_only_within_the_fault_model() {
+fn an_algorithm_that_trusts_its_timers_is_sampled_only_within_its_budget() {
     let note = check::<Declared<true, true>>("timers=1,requests=1").look_further().run();
     assert_says(
         &note.expect("it trusts its timers").expect("it has a note"),
-        &["crashes=1,timers=1,requests=1"],
+        &[
+            "exhaustive  every path of up to 4 actions",
+            "sampled     6,000 steps of random walks within the budget",
+        ],
     );
-    let report = check::<Declared<false, false>>("timers=1,requests=1").look_further().run();
-    assert_says(&report.expect_err("it panics"), &["with the budget \"timers=8,requests=1\""]);
 }
 
-/// Runs `synod check` on the default scope. Returns its budget, and whether the walks have found a violation.
+/// Runs `synod check` on the default scope. Returns its budget, and whether sampling has found a violation.
 fn default_check<A: Simulated>(budget: Option<&str>) -> (String, bool) {
     let limits = Limits { states: Some(1_000), ..Limits::default() };
     let budget = budget.map(str::to_owned);
-    let walks = Some(WalkPlan { steps: 100_000, min_states: 0, outlasts_search: false });
-    let options = Options { budget, limits, walks, ..Options::default() };
+    let options = Options { budget, limits, has_default_search: true, ..Options::default() };
     let report = Entry::of::<A>("").check.map(|check| (check.explore)(&options, &|_| true));
     let report = report.expect("it has a model checker").expect("it can be checked");
-    assert_eq!(report.found.is_some(), report.further.is_some_and(|walks| walks.has_violation));
     let limits = report.budget.iter().filter(|(_, limit)| *limit > 0).map(|(name, _)| *name);
-    (limits.collect::<Vec<_>>().join(" "), report.found.is_some())
+    (limits.collect::<Vec<_>>().join(" "), report.found.is_some_and(|found| found.sampled_by.is_some()))
 }
 
 #[test]

@@ -123,7 +123,7 @@ fn counterexample(survives: u8) -> Option<Counterexample> {
     SURVIVES.set(survives);
     let subject = Subject::of::<RollCall>();
     let config = |seed| draw(&subject, seed, subject.faults, &Default::default());
-    let found = (0..100).find_map(|seed| (subject.shrink_untimed_runs)(&config(seed)))?.counterexample;
+    let found = (0..100).find_map(|seed| (subject.shrink_untimed_runs)(&config(seed)))?.0.counterexample;
     let replayed = (subject.replay)(&found, Until::default()).expect("it can be played");
     assert_eq!((replayed.skipped, replayed.violation.as_ref()), (None, Some(&found.violation)));
     assert!(found.violation.message().contains("an old reply was counted"), "{}", found.violation);

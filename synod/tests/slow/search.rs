@@ -278,6 +278,44 @@ fn a_race_commits_a_command_between_two_phases_of_a_recovery() {
 }
 
 #[test]
+fn a_race_lets_a_voter_take_over_with_the_other_nodes() {
+    assert_eq!(raced("small-fast-quorum", 7, &[], 0..250).as_deref(), Some("Agreement"));
+}
+
+/// These bugs need a fault right after one rare kind of message. They are planted through a setting.
+#[test]
+fn an_ambush_hits_the_fragile_step_of_a_recovery() {
+    for bug in ["epoch-before-history", "snapshot-only-in-memory"] {
+        let sweep = Sweep::of::<Zab>(test(bug)).set("node.bug", bug).shrinking_for(Duration::ZERO);
+        let report = with_bug("none", || sweep.run(0..400)).expect_err("it is found");
+        crate::assert_says(&report, &["found in an untimed walk"]);
+    }
+}
+
+/// The exhaustive search is cut off long before these bugs.
+#[test]
+fn a_check_that_looks_further_finds_what_a_short_sweep_finds() {
+    for bug in ["commit-before-sync", "promise-not-stored"] {
+        let budget = Budget { crashes: 1, timers: 1, requests: 1, ..Budget::default() };
+        let put = serde_json::from_str(r#"{"Put": [0, 1]}"#).expect("it is a request");
+        let report = with_bug(bug, || ModelCheck::<EPaxos>::new(budget).client([put]).look_further().run());
+        crate::assert_says(&report.expect_err("it is found"), &["violated", "found by `look_further`"]);
+    }
+}
+
+#[test]
+fn a_step_with_two_records_can_be_scripted() {
+    let config = with_bug("none", || CasPaxos::config(3));
+    let mut cluster =
+        synod::protocol::by_hand::Cluster::<<CasPaxos as Algorithm>::Node, ()>::with(config, 3, |_| Ok(()));
+    cluster.call(1, 1, 1, serde_json::from_str("\"Get\"").expect("it is a request"));
+    // n3 misses the first phase, so it stores its promise together with its vote.
+    cluster.drop_if(|envelope| envelope.to == NodeId(3));
+    cluster.deliver();
+    assert_eq!(cluster.records(3).len(), 2);
+}
+
+#[test]
 fn races_pass_a_correct_algorithm_of_any_size() {
     for nodes in 1..=7 {
         assert_eq!(raced("none", nodes, &[], 0..20), None, "{nodes} nodes");

@@ -38,11 +38,11 @@ fn an_unreachable_goal_and_a_repeated_name_fail() {
 }
 
 #[test]
-fn a_walk_that_violates_a_closure_is_shrunk() {
-    let check = put("requests=1,timers=9,duplicates=9,crashes=3").max_states(300);
+fn a_cut_off_check_samples_its_closures() {
+    let check = put("requests=1,timers=9,duplicates=9,crashes=3").max_states(300).look_further();
     let unanswered =
         check.always("Open", |cluster| cluster.calls().iter().all(|call| call.returned.is_none()));
-    assert_says(&unanswered.run().unwrap_err(), &["Open violated", " 6 actions"]);
+    assert_says(&unanswered.run().unwrap_err(), &["Open violated", "found within the budget"]);
 }
 
 #[test]

@@ -70,7 +70,7 @@ fn an_undecided_untimed_run_fails_a_sweep() {
 
 /// The primary resends a lost copy only at a timeout, so only a larger budget leads to a second answer.
 #[test]
-fn the_walks_that_look_further_need_a_verdict_too() {
+fn the_runs_that_look_further_need_a_verdict_too() {
     let [n1, n2] = [NodeId(1), NodeId(2)];
     let opening = vec![Opening::Call(0, n1), Opening::Settle, Opening::Call(0, n1), Opening::Lose(n2)];
     let scope = Scope { opening, ..Scope::new("lost", "a copy is lost", 3, 3, Budget::default()) };

@@ -87,7 +87,7 @@ impl<'a> Run<'a> {
                 Shrunk::Found(found) => Some(*found),
                 _ => None,
             },
-            Run::Untimed(config) => (subject.shrink_untimed_runs)(config),
+            Run::Untimed(config) => (subject.shrink_untimed_runs)(config).map(|(found, _)| found),
             Run::Actions(found) => (subject.shrink_actions)(found),
         }
     }

@@ -190,13 +190,11 @@ impl Sweep {
     fn shrink_seed(&self, seed: u64) -> Option<Counterexample> {
         let config = self.config(seed);
         let timed = search::investigate(self.subject, &config, &(self.subject.random_node_settings)(&config));
-        Some(
-            timed
-                .or_else(|| {
-                    (self.subject.shrink_untimed_runs)(&self.options.untimed_config(self.subject, &config)?)
-                })?
-                .counterexample,
-        )
+        let untimed = || {
+            let config = self.options.untimed_config(self.subject, &config)?;
+            (self.subject.shrink_untimed_runs)(&config).map(|(found, _)| found)
+        };
+        Some(timed.or_else(untimed)?.counterexample)
     }
 
     /// Describes the violation, and draws the end of its run if `may_draw` is set and the run is short. Of a

@@ -29,6 +29,8 @@ use crate::command::cargo;
 /// The budgets of the unoptimised build. They are meant to cost no more than optimising a family does.
 const QUICK_SEEDS: u64 = 2_000;
 const QUICK_STATES: &str = "50000";
+/// The search without reductions is compared only if it ends within this many states.
+const UNREDUCED_STATES: u64 = 200_000;
 /// A sweep skips up to this many failing seeds whose counterexample depends on timing, to find one that is a
 /// plain list of actions.
 const TIMED_SEEDS: u32 = 2;
@@ -91,8 +93,16 @@ struct Counterexample {
 struct CheckReport {
     states: u64,
     exhausted: bool,
+    sometimes: Vec<Goal>,
     violation: Option<Violation>,
     files: Vec<PathBuf>,
+}
+
+/// A coverage goal, with the length of the shortest path to it.
+#[derive(Debug, PartialEq, Deserialize)]
+struct Goal {
+    name: String,
+    depth: Option<u64>,
 }
 
 #[derive(Deserialize)]
@@ -264,6 +274,17 @@ impl<'a> Bench<'a> {
         let bounded = format!("{line} --max-states {}", quick_states.max(1));
         let control: CheckReport = self.synod(unmutated, &bounded, &self.empty_folder("_unmutated")?)?;
         ensure!(control.violation.is_none(), "{scope} fails without the mutant, too");
+
+        // The reductions must change neither the length of the counterexample nor the goals before it.
+        let unreduced = format!("{line} --unreduced --max-states {UNREDUCED_STATES}");
+        let all: CheckReport = self.synod(&synod, &unreduced, &self.empty_folder("_unreduced")?)?;
+        let depth_of_all = all.violation.map(|violation| violation.depth);
+        let is_cut_off = depth_of_all.is_none() && !all.exhausted;
+        ensure!(
+            is_cut_off || (depth_of_all, &all.sometimes) == (Some(depth), &checked.sometimes),
+            "with --unreduced, the depth is {depth_of_all:?} and not {depth}, or the goals differ: {:?}",
+            all.sometimes
+        );
 
         if let Some(file) = checked.files.first() {
             self.save_diagram(&synod, file, &out)?;

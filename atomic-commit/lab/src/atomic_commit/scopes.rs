@@ -59,7 +59,7 @@ impl Explored for Commit<TwoPhase> {
         let three = scope("three", about, 3, 3, Budget { timers: 1, ..crash });
         let about = "a call is retried after its coordinator crashed";
         let again = scope("again", about, 2, 2, Budget { retries: 1, ..crash });
-        vec![Scope { fires, ..small }, Scope { fires, ..three }, again, conflict()]
+        vec![small, Scope { fires, ..three }, again, conflict()]
     }
 }
 
@@ -90,8 +90,9 @@ impl Explored for Commit<PaxosCommit> {
     type Memory = Memory;
 
     fn scopes() -> Vec<Scope<PaxosCommit>> {
-        let about = "one participant and two acceptors, one of which leads; another node may take over";
-        let small = scope("small", about, 2, 1, Budget { timers: 1, ..ONE_CALL });
+        let about =
+            "one participant and two acceptors, one of which leads; a crash, and another node may take over";
+        let small = scope("small", about, 2, 1, Budget { crashes: 1, timers: 1, ..ONE_CALL });
         let about = "one participant and three acceptors in a synchronous network; one node crashes, and may come back";
         let crash = Scope {
             fires: |timer| !matches!(timer, paxos_commit::Timer::Resend(_)),

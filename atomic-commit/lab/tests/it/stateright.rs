@@ -15,7 +15,7 @@ fn two_phase_commit_is_atomic() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 14_471);
+    assert_eq!(checker.unique_state_count(), 5_655);
 }
 
 #[test]
@@ -24,7 +24,7 @@ fn three_phase_commit_is_atomic_if_timeouts_are_accurate() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 29_379);
+    assert_eq!(checker.unique_state_count(), 26_775);
 }
 
 /// A timer may fire while a message is still in flight, and then two nodes can decide differently.
@@ -42,5 +42,5 @@ fn paxos_commit_is_atomic() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 1_973);
+    assert_eq!(checker.unique_state_count(), 14_186);
 }

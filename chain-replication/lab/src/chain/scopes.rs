@@ -131,7 +131,6 @@ fn middle(config: Config) -> Scope<ChainNode> {
             Opening::Fire(NodeId(3), Timer::Heartbeat),
         ],
         scripts: vec![vec![put(1)], vec![get()]],
-        fires: |timer| *timer == Timer::Detect,
         ..Scope::new("middle", about, 4, config, budget)
     }
 }

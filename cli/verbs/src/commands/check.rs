@@ -13,7 +13,7 @@ use synod_lab_core::{
     memory::MemoryLimit,
     styles::count,
 };
-use synod_model_check::{Budget, Counts, Engine, Limits, WalkPlan};
+use synod_model_check::{Budget, Counts, Engine, Limits};
 
 use super::{grouped, interruptible, progress_bar, ticking};
 use crate::{args::CheckArgs, exit::Exit, failure::Failure, files::Folder};
@@ -41,8 +41,7 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
     let strategy = args.engine.as_deref().unwrap_or("bfs");
     if args.symmetry && strategy != "dfs" {
         return Err(usage(format!(
-            "--symmetry: {} would ignore it and count every state: add --engine dfs, or leave --symmetry out",
-            strategy
+            "--symmetry is for --engine dfs, and not for {strategy}; bfs uses symmetry by itself where it holds"
         )));
     }
     if args.symmetry && args.nodes.is_some_and(|nodes| nodes > MAX_SYMMETRIC_NODES) {
@@ -67,7 +66,7 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
         args.can_recover.then_some(Recovery::Healed)
     };
     // Only the exhaustive search records the path that `--show` needs.
-    let has_walks = args.engine.is_none() && args.show.is_none();
+    let has_default_search = args.engine.is_none() && args.show.is_none();
     let is_endless = matches!(engine, Engine::Simulation { .. }) && args.max_states.is_none();
     // The settings of Byzantine nodes (`liars.*`) are passed as further parts of the budget.
     let seed = args.liars.mutations.map(|_| ("liars.seed".to_owned(), args.seed.to_string()));
@@ -85,23 +84,21 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
             time: args.timeout.or(is_endless.then_some(Duration::from_secs(10))),
         },
         show: args.show,
-        walks: has_walks.then_some(WalkPlan {
-            steps: 10_000_000,
-            min_states: 300_000,
-            outlasts_search: false,
-        }),
+        is_unreduced: args.unreduced,
+        has_default_search,
         looks_further: args.look_further,
         recovery,
     };
     warn_of_unused_requests(&(check.scopes)(), &options);
 
+    let memory = MemoryLimit::new(args.memory);
     if let Some(address) = args.explore {
-        return serve(name, &check, &options, address).map(|()| Exit::Holds);
+        return serve(name, &check, &options, address, &memory).map(|()| Exit::Holds);
     }
 
     let out = args.out.unwrap_or_else(|| format!("synod-out/check-{name}").into());
     args.film.check()?;
-    let report = explore(entry, &check, &options, &MemoryLimit::new(args.memory), &out)?;
+    let report = explore(entry, &check, &options, &memory, &out)?;
     let found = report.exploration.found.as_ref().map(|found| &found.counterexample);
     args.film.write(&entry.subject, found.or(report.exploration.shown.as_ref()))?;
 
@@ -157,7 +154,11 @@ fn explore(
     let began = Instant::now();
     let bar = progress();
     let should_continue = |counts: Counts| {
-        bar.set_message(format!("{} states, depth {}", grouped(counts.unique), counts.depth));
+        let [states, steps] = [counts.unique, counts.generated].map(grouped);
+        bar.set_message(format!(
+            "{states} states to depth {}, {steps} steps searched or sampled",
+            counts.depth
+        ));
         !interrupted.load(Ordering::Relaxed) && memory.has_room()
     };
     let exploration = (check.explore)(options, &should_continue);
@@ -200,18 +201,23 @@ fn write(entry: &Entry, exploration: &CheckReport, folder: Folder) -> anyhow::Re
 
 /// Serves stateright's Explorer until the user presses Ctrl-C.
 #[cfg(feature = "stateright")]
-fn serve(name: &str, check: &Check, options: &Options, address: SocketAddr) -> Result<(), Failure> {
-    // The server panics if it cannot listen at the address, so the address is tried first.
-    std::net::TcpListener::bind(address)
-        .map_err(|error| Failure::environment(anyhow::anyhow!("--explore {address}: {error}")))?;
-    let ready = |scope: String| {
-        eprintln!("{name}: states and actions at http://{address}/ until you press Ctrl-C; {scope}");
-    };
-    (check.serve)(options, address, &ready).map_err(Failure::usage)
+fn serve(
+    _: &str,
+    check: &Check,
+    options: &Options,
+    address: SocketAddr,
+    memory: &MemoryLimit,
+) -> Result<(), Failure> {
+    let cannot_listen = |error| Failure::environment(anyhow::anyhow!("--explore {address}: {error}"));
+    let listener = std::net::TcpListener::bind(address).map_err(cannot_listen)?;
+    let address = listener.local_addr().map_err(cannot_listen)?;
+    let ready =
+        |model: &str| eprintln!("{model}: states and actions at http://{address}/ until you press Ctrl-C");
+    (check.serve)(options, listener, &ready, &|_| memory.has_room()).map_err(Failure::usage)
 }
 
 #[cfg(not(feature = "stateright"))]
-fn serve(name: &str, _: &Check, _: &Options, _: SocketAddr) -> Result<(), Failure> {
+fn serve(name: &str, _: &Check, _: &Options, _: SocketAddr, _: &MemoryLimit) -> Result<(), Failure> {
     Err(Failure::usage(anyhow::anyhow!(
         "--explore: this program was built without stateright; use `cargo run -- check {name} --explore` in a checkout"
     )))

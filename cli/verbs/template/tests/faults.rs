@@ -10,8 +10,8 @@ fn survives_faults() {
     Sweep::new::<Register>().check(0..1000);
 }
 
-/// Model-checks three nodes and three clients while one node crashes and one timer fires. `look_further` lets
-/// random walks try more of both.
+/// Model-checks three nodes and three clients while one node crashes and one timer fires. `look_further` also
+/// samples deeper runs, and accepts a search that cannot visit every state.
 #[test]
 fn holds_in_every_order() {
     let budget = Budget { crashes: 1, timers: 1, requests: 3, ..Budget::default() };
@@ -20,7 +20,7 @@ fn holds_in_every_order() {
 
     // Only a lost message shows a missing retransmission.
     let lossy = Budget { drops: 1, requests: 1, ..budget };
-    ModelCheck::<Register>::new(lossy).client([Ask::Put(7)]).can_recover().check();
+    ModelCheck::<Register>::new(lossy).client([Ask::Put(7)]).can_recover().look_further().check();
 }
 
 /// `cargo test --features stateright` lets stateright search breadth first, for at most a million steps.

@@ -9,7 +9,7 @@ use synod_crdt_lab::crdt::Crdt;
 
 #[test]
 fn replicas_converge_whether_they_send_states_deltas_or_operations() {
-    for (scope, states) in [("state", 1_256), ("delta", 1_780), ("op", 5_136)] {
+    for (scope, states) in [("state", 1_240), ("delta", 1_756), ("op", 5_136)] {
         let model = scope_model::<Crdt>(scope).unwrap();
         let checker = model.checker().spawn_bfs().join();
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use synod_crdt::replica::{Config, History, Replica, Request};
 use synod_lab_core::{
     prelude::*,
-    testing::{SearchLimits, Test, explored},
+    testing::{Test, explored},
 };
 
 #[path = "../../../tests/it/pantry.rs"]
@@ -61,6 +61,6 @@ fn a_model_check_rejects_each_bug() {
         let client = |changes: &[Change]| changes.iter().cloned().map(Request::Change).collect();
         let notes = [[Change::Note(1)], [Change::Note(2)]].map(|note| client(&note));
         let clients = [client(&CHANGES[..2]), client(&CHANGES[4..])].into_iter().chain(notes).collect();
-        explored::<Pantries>("requests=2", clients, &test, SearchLimits::default()).map(drop)
+        explored::<Pantries>("requests=2", clients, &test, None).map(drop)
     });
 }

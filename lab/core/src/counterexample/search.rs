@@ -18,7 +18,7 @@ use synod_simulator::{
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 
 use super::{Counterexample, Schedule, actions, lies::shrink_byzantine_plan, mixed::simpler_mixes};
-pub use crate::data::{Effort, Found, Shrunk};
+pub use crate::data::{Effort, Found, RunKind, Shrunk};
 use crate::{
     byzantine,
     load::chooses_size,
@@ -56,8 +56,9 @@ pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Op
 }
 
 /// Makes the untimed runs of a seed, and shrinks their violation. Returns `None` if they violate nothing.
-pub(crate) fn investigate_untimed(subject: &Subject, config: &Config) -> Option<Found> {
-    (subject.shrink_untimed_runs)(config).map(|found| shrink_byzantine_plan(subject, found))
+pub(crate) fn investigate_untimed(subject: &Subject, config: &Config) -> Option<(Found, RunKind)> {
+    let (found, kind) = (subject.shrink_untimed_runs)(config)?;
+    Some((shrink_byzantine_plan(subject, found), kind))
 }
 
 /// Makes a run, and shrinks the list of its actions.

@@ -2,17 +2,20 @@
 //!
 //! The command explores one of an algorithm's named scopes: a small cluster with a budget of faults, and
 //! perhaps some fixed opening steps.
-use synod_model_check::{
-    Budget, BudgetError, CheckError, Counts, Coverage, Engine, GoalResult, Limits, WalkPlan,
-};
+use std::fmt;
+
+use synod_model_check::{BudgetError, CheckError, Counts, Engine, GoalResult, Limits};
 use synod_protocol::{
     Violation,
     verdicts::{Verdict, Verdicts},
 };
 use thiserror::Error;
 
-use super::Counterexample;
-use crate::verdict::{CAN_RECOVER, NON_BLOCKING, is_liveness_failure};
+use super::{Counterexample, RunKind};
+use crate::{
+    styles::grouped,
+    verdict::{CAN_RECOVER, NON_BLOCKING, is_liveness_failure},
+};
 
 /// The options of `synod check`.
 #[derive(Clone, Debug)]
@@ -32,9 +35,11 @@ pub struct Options {
     pub limits: Limits,
     /// The coverage goal to which a path is wanted. Only a breadth-first search finds one.
     pub show: Option<String>,
-    /// The random walks that accompany a breadth-first search.
-    pub walks: Option<WalkPlan>,
-    /// Whether some of those walks get a larger budget.
+    /// Whether the search visits every state, without skipping actions and without symmetry.
+    pub is_unreduced: bool,
+    /// Whether the user has left the choice of the search to the command.
+    pub has_default_search: bool,
+    /// Whether the check also samples behaviours beyond the budget.
     pub looks_further: bool,
     /// The progress that is required from each quiescent state.
     pub recovery: Option<Recovery>,
@@ -51,7 +56,8 @@ impl Default for Options {
             threads: 1,
             limits: Limits::default(),
             show: None,
-            walks: None,
+            is_unreduced: false,
+            has_default_search: false,
             looks_further: false,
             recovery: None,
         }
@@ -136,6 +142,8 @@ pub struct Found {
     pub depth: usize,
     /// Whether a replay of the actions reproduces the violation.
     pub can_be_replayed: bool,
+    /// The kind of sampled run that has found the violation, or `None` if it is within the budget.
+    pub sampled_by: Option<RunKind>,
 }
 
 /// The result of a model check.
@@ -166,11 +174,8 @@ pub struct CheckReport {
     pub found: Option<Found>,
     /// The path to the goal of [`Options::show`], if the search reached it.
     pub shown: Option<Counterexample>,
-    /// The steps of the random walks that accompanied the search, within its budget. `counts` does not
-    /// include them.
-    pub walk_steps: u64,
-    /// The walks with a larger budget, if there were any.
-    pub further: Option<FurtherWalks>,
+    /// The steps that the check took besides its search. `counts` does not include them.
+    pub sampled: Sampled,
     /// The first property that the scope includes and that the search failed to check, with the reason. The
     /// other entries of `unchecked` may merely be outside the scope.
     pub gap: Option<(String, String)>,
@@ -178,22 +183,26 @@ pub struct CheckReport {
     pub calls_never_made: Vec<String>,
 }
 
-/// The random walks that a check took with a larger budget than that of its exhaustive search.
-#[derive(Clone, Copy, Debug)]
+/// The behaviours that a check has sampled.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct FurtherWalks {
-    /// The limits of each walk.
-    pub budget: Budget,
-    /// The steps of all these walks.
-    pub steps: u64,
-    /// Whether one of them is the check's counterexample.
-    pub has_violation: bool,
+pub struct Sampled {
+    /// The steps of a sweep's untimed runs.
+    pub untimed_steps: u64,
+    /// The steps of the model checker's own random walks.
+    pub walk_steps: u64,
 }
 
-impl FurtherWalks {
-    pub(crate) fn of(budget: Budget, coverage: &Coverage) -> Option<FurtherWalks> {
-        let steps = coverage.further_steps();
-        (steps > 0).then_some(FurtherWalks { budget, steps, has_violation: coverage.has_failed_further() })
+impl fmt::Display for Sampled {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let untimed = format!("{} steps of untimed runs under the fault model", grouped(self.untimed_steps));
+        let walks = format!("{} steps of random walks within the budget", grouped(self.walk_steps));
+        match (self.untimed_steps, self.walk_steps) {
+            (0, 0) => f.write_str("nothing"),
+            (_, 0) => f.write_str(&untimed),
+            (0, _) => f.write_str(&walks),
+            _ => write!(f, "{untimed}, and {walks}"),
+        }
     }
 }
 

@@ -1,8 +1,8 @@
 //! The model checker's entry points for one algorithm, without its type.
 #[cfg(feature = "stateright")]
-use std::net::SocketAddr;
+use std::net::TcpListener;
 
-use synod_model_check::Counts;
+use synod_model_check::Progress;
 
 use super::{CheckReport, Listed, OptionError, Options};
 
@@ -16,8 +16,8 @@ pub struct Check {
     /// Lists the algorithm's scopes, that is, its model-checking configurations.
     pub scopes: fn() -> Vec<Listed>,
     /// Model-checks one scope. The callback receives the progress, and returns whether to continue.
-    pub explore: fn(&Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<CheckReport, OptionError>,
-    /// Serves stateright's Explorer at the address. The callback receives a description of the scope.
+    pub explore: fn(&Options, &Progress<'_>) -> Result<CheckReport, OptionError>,
+    /// Serves the Explorer. The callbacks receive a description of the model, and the progress of its search.
     #[cfg(feature = "stateright")]
-    pub serve: fn(&Options, SocketAddr, &dyn Fn(String)) -> Result<(), OptionError>,
+    pub serve: fn(&Options, TcpListener, &dyn Fn(&str), &Progress<'_>) -> Result<(), OptionError>,
 }

@@ -20,10 +20,6 @@ use crate::simulated::Simulated;
 
 type NoInvariants = ();
 
-/// After a walk has failed, the search looks for a shorter counterexample up to this many states. The number
-/// is low because a user's nodes are not optimised.
-const STATES_AFTER_A_FAILED_WALK: u64 = 20_000;
-
 /// Returns the functions of `synod check` for an algorithm without scopes.
 pub(crate) const fn default_model_checker<A: Simulated>() -> Check {
     Check {
@@ -31,12 +27,10 @@ pub(crate) const fn default_model_checker<A: Simulated>() -> Check {
         explore: check_default_scope::<A>,
         // This function serves stateright's Explorer, a web page for browsing the states.
         #[cfg(feature = "stateright")]
-        serve: |options, address, ready| {
-            super::for_stateright::serve_scope::<A, NoInvariants>(
-                select_default_scope::<A>(options)?,
-                address,
-                ready,
-            )
+        serve: |options, listener, ready, should_continue| {
+            let model = super::for_stateright::model::<A, NoInvariants>(select_default_scope::<A>(options)?)?;
+            let model = model.unreduced(options.is_unreduced);
+            super::for_stateright::serve_model(A::NAME, model, listener, ready, should_continue)
         },
     }
 }
@@ -47,11 +41,8 @@ fn check_default_scope<A: Simulated>(
 ) -> Result<CheckReport, OptionError> {
     let mut options = options.clone();
 
-    // No user has chosen this budget, so the walks need not keep to it.
-    options.looks_further |= options.budget.is_none();
-    if let Some(walks) = &mut options.walks {
-        walks.min_states = walks.min_states.min(STATES_AFTER_A_FAILED_WALK);
-    }
+    // No user has chosen this budget or this engine, so the check need not keep to them.
+    options.looks_further |= options.has_default_search && options.budget.is_none();
 
     let (scope, faults) = select_default_scope::<A>(&options)?;
     explore_replaying::<A, NoInvariants>(scope, faults, &options, should_continue)

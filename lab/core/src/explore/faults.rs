@@ -3,8 +3,8 @@
 //! The fault model says which nodes never crash (`spared`), how many may be down at once, and how many
 //! crashes also lose the node's disk (`wipes`). The `Scope` has the rest of a check: the cluster, its
 //! settings, and a budget such as `crashes=2,timers=1`.
-use synod_model_check::{Budget, BudgetError, FaultModel, Scope};
-use synod_protocol::{Node, NodeId};
+use synod_model_check::{BudgetError, FaultModel, Scope};
+use synod_protocol::NodeId;
 use synod_simulator::Fault;
 
 use crate::{
@@ -13,7 +13,7 @@ use crate::{
     verdict::algorithm_survives_wipe,
 };
 
-/// Takes the limit `wipes` out of the text of a budget, because a [`Budget`] has no field for
+/// Takes the limit `wipes` out of the text of a budget, because a `Budget` has no field for
 /// it.
 ///
 /// # Errors
@@ -83,28 +83,6 @@ pub(super) fn survives_crashes<A: Simulated>() -> bool {
 /// untimed runs.
 pub(crate) fn survives_early_timers<A: Simulated>() -> bool {
     why_only_timed::<A>().is_none()
-}
-
-/// Returns the budget for walks that look further than this scope, or `None` if the algorithm's fault model
-/// allows nothing more.
-pub(crate) fn further_budget<A: Simulated>(scope: &Scope<A::Node>) -> Option<Budget> {
-    // Deep bugs tend to need two or three changes of leader, and each takes several timeouts.
-    const MORE_TIMERS: u8 = 7;
-
-    let mut budget = scope.budget;
-    if survives_early_timers::<A>() {
-        budget.timers = budget.timers.saturating_add(MORE_TIMERS);
-    }
-    if survives_crashes::<A>() {
-        budget.crashes = budget.crashes.saturating_add(1);
-    }
-
-    // An ordinary link loses a message at no cost, by never delivering it. A connection has to break.
-    let may_break = A::FAULTS.contains(&Fault::Loss) || A::FAULTS.contains(&Fault::Disconnect);
-    if may_break && A::Node::reconnected(&scope.config).is_some() {
-        budget.drops = budget.drops.saturating_add(1);
-    }
-    (budget != scope.budget).then_some(budget)
 }
 
 /// Describes the fault model as clauses that follow the text of a budget.

@@ -1,7 +1,8 @@
 //! Builds the models that stateright searches by itself, and serves its Explorer.
-use std::net::SocketAddr;
+use std::net::TcpListener;
 
-use synod_model_check::{CheckError, Cluster, Views, Watch};
+use synod_model_check::{CheckError, Cluster, Progress, Views, Watch};
+use synod_protocol::Node;
 
 use super::{
     Explored, OptionError, Options, ScopeWithFaults, cluster, invariants, own_scope, require_clones,
@@ -22,28 +23,32 @@ pub fn scope_model<A: Explored>(scope: &str) -> Result<Cluster<A::Node, A::Memor
     Ok(model.with_symmetry(A::SYMMETRY).with_reachable_goals(&[]))
 }
 
-/// Serves stateright's Explorer until the process ends. The caller must have checked that the address can be
-/// listened at.
+/// Serves the Explorer until the process ends. `ready` gets a description of the model, and `should_continue`
+/// may end its search.
 ///
 /// # Errors
-/// It fails as [`explore`](super::explore) does.
+/// It fails as [`explore`](super::explore) does, or the server cannot start.
 pub fn serve<A: Explored>(
     options: &Options,
-    address: SocketAddr,
-    ready: &dyn Fn(String),
+    listener: TcpListener,
+    ready: &dyn Fn(&str),
+    should_continue: &Progress<'_>,
 ) -> Result<(), OptionError> {
-    serve_scope::<A, A::Memory>(own_scope::<A>(options)?, address, ready)
+    let model = model::<A, A::Memory>(own_scope::<A>(options)?)?.with_symmetry(A::SYMMETRY);
+    serve_model(A::NAME, model.unreduced(options.is_unreduced), listener, ready, should_continue)
 }
 
-pub(super) fn serve_scope<A: Simulated, M: Watch<A::Node>>(
-    scope: ScopeWithFaults<A>,
-    address: SocketAddr,
-    ready: &dyn Fn(String),
+pub(super) fn serve_model<N: Node, M: Watch<N>>(
+    algorithm: &str,
+    model: Cluster<N, M>,
+    listener: TcpListener,
+    ready: &dyn Fn(&str),
+    should_continue: &Progress<'_>,
 ) -> Result<(), OptionError> {
-    let model = model::<A, M>(scope)?;
-    ready(format!("scope {}, {}", model.scope().name, model.scope().budget));
-    model.explore(address);
-    Ok(())
+    let name = format!("{algorithm}, scope {}, {}", model.scope().name, model.scope().budget);
+    ready(&name);
+    let served = model.explore(&name, listener, should_continue);
+    served.map_err(|error| OptionError::Unsupported(format!("--explore: {error}")))
 }
 
 /// Builds a model that checks all its invariants by itself, in any engine.

@@ -11,6 +11,7 @@ use crate::{
     byzantine,
     draw::OLD_DISK_SHARE,
     load::{LARGE_VALUES_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX},
+    node_knobs,
     subject::Subject,
 };
 
@@ -78,10 +79,11 @@ impl Options {
     /// Untimed runs delay messages, crash nodes and fire timers at will. They are skipped if the algorithm
     /// need not survive that, or if they would ignore what the user has asked for.
     fn why_untimed_runs_are_skipped(&self, subject: &Subject) -> Option<String> {
-        // The prefixes select the settings for Byzantine nodes, the guided search, nodes with different
+        // The prefixes select the settings for the nodes, Byzantine nodes, the guided search, nodes with different
         // settings, old disks, and large values.
         let applies_to_untimed_runs = |name: &str| {
-            name.starts_with(byzantine::PREFIX)
+            name.starts_with(node_knobs::PREFIX)
+                || name.starts_with(byzantine::PREFIX)
                 || name.starts_with(SEARCH_PREFIX)
                 || name.starts_with(MIXED_PREFIX)
                 || name.starts_with(OLD_DISK_PREFIX)
@@ -113,9 +115,11 @@ impl Options {
         }
 
         // Each untimed run draws its own number of nodes, unless the user has set one. The configuration
-        // carries both restrictions.
+        // carries all restrictions.
         let keeps_size = self.overrides.set.iter().any(|(name, _)| name == "nodes");
-        Some(Config { sweep: SweepSettings { only_old_disk, keeps_size, ..timed.sweep }, ..timed.clone() })
+        let node_overrides = node_knobs::node_overrides(None, &self.overrides.set);
+        let sweep = SweepSettings { only_old_disk, keeps_size, node_overrides, ..timed.sweep.clone() };
+        Some(Config { sweep, ..timed.clone() })
     }
 }
 

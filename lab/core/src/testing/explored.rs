@@ -4,9 +4,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use synod_model_check::{
-    Budget, Cluster, Counterexample, Counts, Engine, LOST_A_DISK, Limits, Scope, WalkPlan,
-};
+use synod_model_check::{Budget, Cluster, Counts, Engine, LOST_A_DISK, Limits, Scope};
 use synod_protocol::{Node, verdicts::Verdicts};
 
 use super::{
@@ -15,17 +13,20 @@ use super::{
     saved_failures::{Test, relative_path, save_failure, timeline_path},
     smaller_budget::{Trial, budget_text, smaller_budget},
     subject,
+    swept::{SHRINK_SECONDS, shrink_time_limit},
 };
 use crate::{
+    counterexample::{
+        Counterexample,
+        limit::{DEFAULT_TIME_LIMIT, Limit},
+    },
     explore::{
-        FurtherWalks, Recovery, calls_never_made, cluster,
-        faults::{further_budget, survives_early_timers},
-        invariants, recovery, split_wipes,
-        to_actions::counterexample_of,
+        Found, Recovery, Sampled, calls_never_made, cluster, faults::survives_early_timers, invariants,
+        recovery, sample, split_wipes, to_actions::counterexample_of,
     },
     memory::MemoryLimit,
     simulated::Simulated,
-    styles::count,
+    styles::{count, grouped},
 };
 
 /// The coverage goal without which a consistency guarantee is vacuous.
@@ -36,21 +37,36 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 const HOW_TO_GO_ON: &str = "Or raise `max_states`, ask for sampling with `look_further`, or accept the depth that was covered with `min_depth`";
 
-/// The limits of the search.
-#[derive(Clone, Copy, Debug)]
-pub struct SearchLimits {
-    /// The exhaustive search visits this many states even if a random walk has failed, because it would find
-    /// a shortest counterexample.
-    pub first: u64,
-    /// How many steps the random walks have in all.
-    pub walked: u64,
-    /// The maximum number of states of the exhaustive search.
-    pub most: u64,
+/// The default limit of the exhaustive search.
+const MAX_STATES: u64 = 3_000_000;
+
+/// The default if the check also samples. Ten times the states would add only three or four actions of depth.
+const MAX_STATES_BESIDE_SAMPLING: u64 = 100_000;
+
+/// A search for a smaller budget tries none with more states than this.
+const MAX_RECOMMENDED_STATES: u64 = 200_000;
+
+/// The test that runs a check, and the limits that all its searches share.
+struct Run<'a> {
+    test: &'a Test,
+    memory: &'a MemoryLimit,
+    last_progress: Mutex<Instant>,
 }
 
-impl Default for SearchLimits {
-    fn default() -> Self {
-        SearchLimits { first: 20_000, walked: 3_000_000, most: 3_000_000 }
+impl Run<'_> {
+    /// Prints the progress if that is due, and returns whether there is memory to go on.
+    fn should_continue(&self, done: u64, limit: u64, unit: &str) -> bool {
+        let mut last_progress = self.last_progress.lock().unwrap_or_else(PoisonError::into_inner);
+        if last_progress.elapsed() >= PROGRESS_INTERVAL {
+            *last_progress = Instant::now();
+            let name = &self.test.name;
+            print_uncaptured(&format!(
+                "progress: {name}: {} of at most {} {unit}",
+                grouped(done),
+                grouped(limit)
+            ));
+        }
+        self.memory.has_room()
     }
 }
 
@@ -59,10 +75,10 @@ impl Default for SearchLimits {
 struct SearchOutcome {
     counts: Counts,
     is_exhausted: bool,
-    walk_steps: u64,
-    further: Option<FurtherWalks>,
+    sampled: Sampled,
     reached_goals: Vec<&'static str>,
-    /// The properties and calls that the scope leaves out, each with the reason.
+    calls_never_made: Vec<String>,
+    /// The properties that the scope leaves out, each with the reason.
     unchecked: Vec<String>,
     /// The reason why recovery was not checked, although the test asks for it.
     recovery_gap: Option<String>,
@@ -73,9 +89,21 @@ impl SearchOutcome {
     fn covered_depth(&self) -> u64 {
         self.counts.depth.saturating_sub(1)
     }
+
+    /// Says in one line what was exhaustive, and in another what was sampled.
+    fn coverage(&self, memory: &MemoryLimit) -> String {
+        let states = grouped(self.counts.unique);
+        let exhaustive = if self.is_exhausted {
+            format!("all {states} states within the budget")
+        } else {
+            let limit = memory.reached().map(|limit| format!(", up to {limit}")).unwrap_or_default();
+            format!("every path of up to {} ({states} states{limit})", count(self.covered_depth(), "action"))
+        };
+        format!("  exhaustive  {exhaustive}\n  sampled     {}", self.sampled)
+    }
 }
 
-/// Runs `synod::explore` with explicit limits and an explicit test. Returns a note on what it left unchecked.
+/// Runs `synod::explore` with an explicit limit and an explicit test. Returns a note on what it left unchecked.
 ///
 /// # Errors
 /// A property is violated, or the check is inconclusive.
@@ -83,27 +111,31 @@ pub fn explored<A: Simulated>(
     budget: &str,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
     test: &Test,
-    search_limits: SearchLimits,
+    max_states: Option<u64>,
 ) -> Result<Option<String>, String> {
-    run_check(&ModelCheck { search_limits, ..ModelCheck::<A>::parse(budget, scripts)? }, test)
+    run_check(&ModelCheck { max_states, ..ModelCheck::<A>::parse(budget, scripts)? }, test)
 }
 
 /// Runs a check. The result is that of [`explored`].
 pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Result<Option<String>, String> {
     if check.uses_stateright && check.looks_further {
-        return Err(
-            "`look_further` needs random walks, and `with_stateright` takes none: remove one".to_owned()
-        );
+        return Err("`look_further` samples, and `with_stateright` does not: remove one".to_owned());
     }
 
     let memory = MemoryLimit::new(check.max_memory);
-    let outcome = search(check, test, &memory)?;
+    let run = Run { test, memory: &memory, last_progress: Mutex::new(Instant::now()) };
+    let outcome = if check.looks_further {
+        search_and_sample(check, &run)?
+    } else {
+        search(check, Engine::Bfs, check.max_states.unwrap_or(MAX_STATES), &run)?
+    };
     let budget = check.scope_with_faults()?.0.budget;
 
     let mut notes = Vec::new();
     let gap = find_gap(check, &outcome);
     if !outcome.is_exhausted {
-        let incomplete = describe_incomplete(&outcome, &remedy(check, budget, test, &memory)?);
+        let incomplete =
+            format!("no violation found; the search is incomplete\n{}", outcome.coverage(&memory));
         let is_accepted = match check.min_depth {
             Some(depth) => outcome.covered_depth() >= depth,
             None => check.looks_further,
@@ -112,23 +144,28 @@ pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Res
             return Err(format!("{gap}\n{incomplete}"));
         }
         if !is_accepted {
-            return Err(format!("the model check is inconclusive: {incomplete}\n{HOW_TO_GO_ON}"));
+            let remedy = remedy(check, budget, &run)?;
+            return Err(format!("the model check is inconclusive: {incomplete}\n{remedy}.\n{HOW_TO_GO_ON}"));
         }
         notes.push(incomplete);
     } else if let Some(gap) = gap {
         return Err(gap);
-    } else if check.uses_stateright {
+    } else {
         // A note would mean that something is unchecked.
-        let Counts { unique, depth, .. } = outcome.counts;
-        eprintln!("{}: stateright checked all {unique} states, to depth {depth}", test.command());
+        let by = if check.uses_stateright { " by stateright" } else { "" };
+        eprintln!("{}: no violation found{by}\n{}", test.command(), outcome.coverage(&memory));
     }
     notes.extend(outcome.unchecked.iter().map(|what| format!("not checked: {what}")));
+    if !outcome.calls_never_made.is_empty() {
+        let remedy = "allow more `requests`, or what it takes to answer the call before";
+        notes.push(format!("not checked: {}: never made; {remedy}", outcome.calls_never_made.join(", ")));
+    }
     if !A::promise().is_nothing() && !outcome.reached_goals.contains(&CALL_RETURNED) {
         notes.push(format!("not checked: {}: the check has no clients", A::promise().property()));
     }
 
     let has_inputs = budget.timers > 0 || budget.requests > 0 || !check.scope.opening.is_empty();
-    if !has_inputs && is_idle::<A>(&check.scope, test, &memory)? {
+    if !has_inputs && is_idle::<A>(&check.scope, &run)? {
         let why =
             "no node sends a message when it starts, and the budget has neither `timers` nor `requests`";
         notes.push(format!("warning: this check tests almost nothing: {why}"));
@@ -139,75 +176,111 @@ pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Res
 }
 
 /// Returns whether the cluster does nothing by itself: a search without faults finds no second state.
-fn is_idle<A: Simulated>(scope: &Scope<A::Node>, test: &Test, memory: &MemoryLimit) -> Result<bool, String> {
-    let max_states = 2;
-    let check = ModelCheck::<A>::of_scope(scope.clone()).exhaustive(Budget::default(), max_states);
-    Ok(search(&check, test, memory)?.counts.unique == 1)
+fn is_idle<A: Simulated>(scope: &Scope<A::Node>, run: &Run<'_>) -> Result<bool, String> {
+    let check = ModelCheck::<A>::of_scope(Scope { budget: Budget::default(), ..scope.clone() });
+    let model = model(&check)?.unreduced(true);
+    let limits = Limits { depth: Some(1), ..Limits::default() };
+    let checked = model.check(Engine::Bfs, 1, &limits, &|_| run.memory.has_room());
+    Ok(checked.is_ok_and(|checked| checked.counts.unique == 1))
 }
 
-/// Builds the model of a check. `further_budget` is that of the walks which look further, if there are any.
-fn model<A: Simulated>(
-    check: &ModelCheck<A>,
-    further_budget: Option<Budget>,
-) -> Result<Cluster<A::Node, ()>, String> {
+fn model<A: Simulated>(check: &ModelCheck<A>) -> Result<Cluster<A::Node, ()>, String> {
     let (scope, faults) = check.scope_with_faults()?;
-    let build = |budget: Budget| {
-        let model = cluster::<A, ()>(Scope { budget, ..scope.clone() }).with_faults(faults.clone());
-        check.add_properties(invariants::with_stateless::<A, ()>(model))
-    };
+    let model = cluster::<A, ()>(scope).with_faults(faults);
+    let model = check.add_properties(invariants::with_stateless::<A, ()>(model))?;
 
     #[cfg(feature = "stateright")]
     if check.uses_stateright {
-        let model = invariants::with_replays::<A, ()>(build(scope.budget)?);
+        let model = invariants::with_replays::<A, ()>(model);
         return Ok(model.map_err(|error| format!("{}: {error}", A::NAME))?.searched_by_stateright());
     }
+    Ok(model)
+}
 
-    let SearchLimits { first: min_states, walked: steps, .. } = check.search_limits;
-    let walks = WalkPlan { steps, min_states, outlasts_search: true };
-    let further = further_budget.map(build).transpose()?;
-    Ok(build(scope.budget)?.with_walks(Some(walks)).with_further(further))
+/// Searches a little, then samples, and then searches up to the limit. Deep bugs are thus found early.
+fn search_and_sample<A: Simulated>(check: &ModelCheck<A>, run: &Run<'_>) -> Result<SearchOutcome, String> {
+    let max_states = check.max_states.unwrap_or(MAX_STATES_BESIDE_SAMPLING);
+    let first_states = max_states.min(sample::states_before_sampling::<A>());
+    let mut outcome = search(check, Engine::Bfs, first_states, run)?;
+
+    let shrinking = Limit::start(shrink_time_limit().unwrap_or(DEFAULT_TIME_LIMIT), print_uncaptured);
+    let max_steps = sample::max_steps(check.max_states, outcome.is_exhausted);
+    let (totals, found) =
+        sample::untimed_runs::<A>(&check.scope, check.is_pinned, check.recovery, max_steps, &|steps| {
+            run.should_continue(steps, max_steps, "sampled steps")
+        });
+    if let Some(Found { counterexample, depth, sampled_by: Some(kind), .. }) = found {
+        let mut origin = format!(
+            "  found by `look_further` in {kind}, which keeps to the fault model and not to the budget"
+        );
+        origin.extend(shrinking.note(SHRINK_SECONDS).map(|note| format!("\n{note}")));
+        return Err(save_and_report::<A>(&counterexample, Some(depth), origin, true, run.test));
+    }
+    drop(shrinking);
+    if let Some(why) = totals.undecided {
+        return Err(format!("{} was not checked, because {why}", A::promise().property()));
+    }
+
+    if !outcome.is_exhausted && max_states > first_states {
+        outcome = search(check, Engine::Bfs, max_states, run)?;
+    }
+    outcome.sampled.untimed_steps = totals.steps;
+    if outcome.is_exhausted {
+        return Ok(outcome);
+    }
+    if totals.has_answer {
+        outcome.reached_goals.push(CALL_RETURNED);
+    }
+    // Each sampled run with a fault-free phase has tried to recover.
+    if totals.steps > 0 && check.recovery == Some(Recovery::Healed) {
+        outcome.recovery_gap = None;
+    }
+
+    // Only the model's own walks can evaluate the properties of its states.
+    if totals.steps == 0 || !check.properties.is_empty() {
+        let walks = search(check, Engine::Simulation { seed: 1 }, max_steps / sample::STEPS_PER_ACTION, run)?;
+        outcome.sampled.walk_steps = walks.counts.generated;
+        outcome.reached_goals.extend(walks.reached_goals);
+        outcome.calls_never_made.retain(|call| walks.calls_never_made.contains(call));
+    }
+    Ok(outcome)
 }
 
 /// Runs the model checker once, and returns the report of a violation as its error.
 fn search<A: Simulated>(
     check: &ModelCheck<A>,
-    test: &Test,
-    memory: &MemoryLimit,
+    engine: Engine,
+    max_states: u64,
+    run: &Run<'_>,
 ) -> Result<SearchOutcome, String> {
-    let SearchLimits { first: min_states, most: max_states, .. } = check.search_limits;
     let (scope, faults) = check.scope_with_faults()?;
-    let further_budget = if check.looks_further { further_budget::<A>(&scope) } else { None };
-    let model = model(check, further_budget)?;
+    let model = model(check)?;
     let coverage = model.coverage();
 
-    let last_report = Mutex::new(Instant::now());
-    let should_continue = |Counts { unique, .. }| {
-        let mut last_report = last_report.lock().unwrap_or_else(PoisonError::into_inner);
-        if last_report.elapsed() >= PROGRESS_INTERVAL {
-            *last_report = Instant::now();
-            let steps = coverage.walk_steps() + coverage.further_steps();
-            print_uncaptured(&format!(
-                "progress: {}: {unique} of at most {max_states} states, and {steps} steps of random walks",
-                test.name
-            ));
-        }
-        memory.has_room()
+    let budget = budget_text(scope.budget)
+        + &if faults.wipes > 0 { format!(",wipes={}", faults.wipes) } else { String::new() };
+    // The limit of stateright's search and of the walks also counts repeated states.
+    let counts_steps = check.uses_stateright || engine != Engine::Bfs;
+    let unit = format!("{} within the budget \"{budget}\"", if counts_steps { "steps" } else { "states" });
+    let should_continue = |Counts { unique, generated, .. }| {
+        run.should_continue(if counts_steps { generated } else { unique }, max_states, &unit)
     };
-    let limits = Limits { states: Some(max_states.max(min_states)), ..Limits::default() };
+
+    let limits = Limits { states: Some(max_states), ..Limits::default() };
     let mut verdicts = Verdicts::default();
     let threads = 1;
     // The model for stateright replays its paths by itself.
     let searched = if check.uses_stateright {
-        model.check(Engine::Bfs, threads, &limits, &should_continue)
+        model.check(engine, threads, &limits, &should_continue)
     } else {
-        invariants::check::<A, ()>(model, Engine::Bfs, threads, &limits, &should_continue, &mut verdicts)
+        invariants::check::<A, ()>(model, engine, threads, &limits, &should_continue, &mut verdicts)
     };
     let checked = searched.map_err(|error| format!("{}: {error}", A::NAME))?;
 
-    let further = further_budget.and_then(|budget| FurtherWalks::of(budget, &coverage));
     if let Some(found) = &checked.counterexample {
-        let budget = describe_budget_of_violation(scope.budget, faults.wipes, further);
-        return Err(save_and_report::<A>(&scope, found, budget, test));
+        let (counterexample, can_be_replayed) = counterexample_of::<A>(&scope, found);
+        let origin = format!("  found within the budget \"{budget}\"");
+        return Err(save_and_report::<A>(&counterexample, None, origin, can_be_replayed, run.test));
     }
     if let Some(why) = coverage.undecided() {
         return Err(format!("{} was not checked, because {why}", A::promise().property()));
@@ -222,17 +295,12 @@ fn search<A: Simulated>(
     for (name, reason) in recovery::out_of_scope::<A>(&scope, check.recovery) {
         unchecked.push(format!("{name}: {reason}"));
     }
-    let calls = calls_never_made::<A>(&scope, &coverage);
-    if !calls.is_empty() {
-        let remedy = "allow more `requests`, or what it takes to answer the call before";
-        unchecked.push(format!("{}: never made; {remedy}", calls.join(", ")));
-    }
 
     Ok(SearchOutcome {
         counts: checked.counts,
         is_exhausted: checked.is_exhausted,
-        walk_steps: coverage.walk_steps(),
-        further,
+        sampled: Sampled::default(),
+        calls_never_made: calls_never_made::<A>(&scope, &coverage),
         reached_goals: checked.sometimes.iter().filter(|goal| goal.did).map(|goal| goal.name).collect(),
         unchecked,
         recovery_gap: recovery::gap(check.recovery, &coverage)
@@ -240,33 +308,28 @@ fn search<A: Simulated>(
     })
 }
 
-/// Returns the line of a report that says which budget has found the violation.
-fn describe_budget_of_violation(given: Budget, wipes: u8, further: Option<FurtherWalks>) -> String {
-    let wipes = if wipes > 0 { format!(",wipes={wipes}") } else { String::new() };
-    match further {
-        Some(FurtherWalks { budget, has_violation: true, .. }) => {
-            format!("  found by `look_further`, with the budget \"{}{wipes}\"", budget_text(budget))
-        }
-        _ => format!("  found within the budget \"{}{wipes}\"", budget_text(given)),
-    }
-}
-
-/// Shrinks a counterexample, writes its replay file and its timeline, and returns its report.
+/// Writes the replay file and the timeline of a counterexample, and returns its report. The line `origin` says
+/// what has found it.
 fn save_and_report<A: Simulated>(
-    scope: &Scope<A::Node>,
-    found: &Counterexample<A::Node>,
-    budget_line: String,
+    counterexample: &Counterexample,
+    unshrunk_length: Option<usize>,
+    origin: String,
+    can_be_replayed: bool,
     test: &Test,
 ) -> String {
-    let (counterexample, can_be_replayed) = counterexample_of::<A>(scope, found);
     // Unlike a sweep, a model check has no seed to repeat, and does not try its saved file first.
-    let (unshrunk_length, repeat_command, file_to_try_first) = (None, None, None);
-    let note = Some(budget_line);
-    let report =
-        report(subject::<A>(), &counterexample, unshrunk_length, note, repeat_command, file_to_try_first);
+    let (repeat_command, file_to_try_first) = (None, None);
+    let report = report(
+        subject::<A>(),
+        counterexample,
+        unshrunk_length,
+        Some(origin),
+        repeat_command,
+        file_to_try_first,
+    );
 
     let file = test.model_check_file();
-    if let Err(error) = save_failure(subject::<A>(), &counterexample, &file) {
+    if let Err(error) = save_failure(subject::<A>(), counterexample, &file) {
         return format!("{report}\n  not saved: {}: {error}", file.display());
     }
     let caveat =
@@ -351,43 +414,25 @@ pub(super) fn check_calls(budget: Budget, calls: usize) -> Result<(), String> {
     }
 }
 
-/// Says what an incomplete search has covered exhaustively, and what it has sampled.
-fn describe_incomplete(outcome: &SearchOutcome, remedy: &str) -> String {
-    let mut covered =
-        format!("exhaustive to depth {} ({} states)", outcome.covered_depth(), outcome.counts.unique);
-    if outcome.walk_steps > 0 {
-        covered += &format!(", then random walks ({} steps", outcome.walk_steps);
-        if let Some(FurtherWalks { budget, steps, .. }) = outcome.further {
-            covered += &format!(", and {steps} with the larger budget {}", budget_text(budget));
-        }
-        covered += ")";
-    }
-    format!("no violation found; the search is incomplete: {covered}. {remedy}")
-}
-
 /// Says how to get further than an incomplete search with this budget.
-fn remedy<A: Simulated>(
-    check: &ModelCheck<A>,
-    budget: Budget,
-    test: &Test,
-    memory: &MemoryLimit,
-) -> Result<String, String> {
-    if let Some(limit) = memory.reached() {
-        return Ok(format!("It stopped at {limit}: raise `max_memory`, or use a smaller budget"));
+fn remedy<A: Simulated>(check: &ModelCheck<A>, budget: Budget, run: &Run<'_>) -> Result<String, String> {
+    if run.memory.reached().is_some() {
+        return Ok("Raise `max_memory`, or use a smaller budget".to_owned());
     }
     if check.uses_stateright {
-        return Ok("stateright takes no walks: to get deeper, begin with an `Opening`".to_owned());
+        return Ok("To get deeper, begin with an `Opening`".to_owned());
     }
 
     // A lost disk needs a crash, and so does a minority that stays down.
     let min_crashes = check.wipes.max((check.recovery == Some(Recovery::NonBlocking)).into());
     let try_budget = |budget, max_states| {
-        let smaller = check.exhaustive(budget, max_states);
-        let outcome = search(&smaller, test, memory)?;
+        let smaller = check.with_budget(budget);
+        let outcome = search(&smaller, Engine::Bfs, max_states, run)?;
         let passes = find_gap(&smaller, &outcome).is_none();
         Ok(Trial { states: outcome.counts.unique, is_exhausted: outcome.is_exhausted, passes })
     };
-    Ok(match smaller_budget(budget, min_crashes, check.search_limits.most / 2, &try_budget)? {
+    let max_states = (check.max_states.unwrap_or(MAX_STATES) / 2).min(MAX_RECOMMENDED_STATES);
+    Ok(match smaller_budget(budget, min_crashes, max_states, &try_budget)? {
         Some((smaller, states)) => {
             format!(
                 "A smaller budget can be searched exhaustively, in {states} states: \"{}\"",

@@ -27,7 +27,7 @@ pub fn model<A: Simulated>(
 }
 
 impl<A: Simulated> ModelCheck<A> {
-    /// Lets stateright's breadth-first search do this check, without random walks.
+    /// Lets stateright's breadth-first search do this check.
     ///
     /// The search ends after [`max_states`](Self::max_states) steps, or at
     /// [`max_memory`](Self::max_memory), and then fails unless it has its [`min_depth`](Self::min_depth).

@@ -3,7 +3,7 @@ use synod_model_check::{Budget, Cluster, ClusterView, Opening, Scope, StatePrope
 use synod_protocol::{ConfigOf, Node};
 
 use super::{
-    explored::{SearchLimits, check_calls, parse_budget, run_check, test_scope},
+    explored::{check_calls, parse_budget, run_check, test_scope},
     saved_failures::Test,
 };
 use crate::{
@@ -36,9 +36,8 @@ use crate::{
 /// # }
 /// ```
 ///
-/// Random walks accompany the breadth-first search from its start, and continue from the rarest states that
-/// they have seen. They find deep bugs, above all with [`look_further`](Self::look_further).
-/// A counterexample is shrunk, and saved in `synod-failures/`.
+/// The search is breadth first, and so reaches only shallow bugs. [`look_further`](Self::look_further) adds
+/// sampling for the deep ones. A counterexample is shrunk, and saved in `synod-failures/`.
 ///
 /// If the search reaches [`max_states`](Self::max_states) or [`max_memory`](Self::max_memory), the check is
 /// inconclusive and fails, unless it asks for sampling with `look_further`, or for a
@@ -46,8 +45,10 @@ use crate::{
 #[must_use = "call `check` to run it"]
 pub struct ModelCheck<A: Simulated> {
     pub(super) scope: Scope<A::Node>,
+    /// Whether the test has chosen the size or the configuration.
+    pub(super) is_pinned: bool,
     pub(super) wipes: u8,
-    pub(super) search_limits: SearchLimits,
+    pub(super) max_states: Option<u64>,
     pub(super) max_memory: Option<usize>,
     pub(super) properties: Vec<StateProperty<A::Node>>,
     pub(super) recovery: Option<Recovery>,
@@ -60,7 +61,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// Starts with no clients and three nodes, or more if the algorithm needs more. Nothing happens that the
     /// budget does not allow: without `timers`, no timer fires.
     pub fn new(budget: Budget) -> Self {
-        Self::of_scope(test_scope::<A>(budget, Vec::new()))
+        ModelCheck { is_pinned: false, ..Self::of_scope(test_scope::<A>(budget, Vec::new())) }
     }
 
     /// Starts from your own scope, which can also set the configuration, and play an [`Opening`] before the
@@ -80,8 +81,9 @@ impl<A: Simulated> ModelCheck<A> {
     pub fn of_scope(scope: Scope<A::Node>) -> Self {
         ModelCheck {
             scope,
+            is_pinned: true,
             wipes: 0,
-            search_limits: SearchLimits::default(),
+            max_states: None,
             max_memory: None,
             properties: Vec::new(),
             recovery: None,
@@ -99,13 +101,13 @@ impl<A: Simulated> ModelCheck<A> {
             self.scope.config = A::resized(&self.scope.config, nodes);
         }
         self.scope.nodes = nodes;
-        self
+        ModelCheck { is_pinned: true, ..self }
     }
 
     /// Replaces the configuration of the nodes.
     pub fn config(mut self, config: ConfigOf<A>) -> Self {
         self.scope.config = config;
-        self
+        ModelCheck { is_pinned: true, ..self }
     }
 
     /// Adds a client that sends these requests in order, each to any node. [`Budget::requests`] limits the
@@ -170,12 +172,15 @@ impl<A: Simulated> ModelCheck<A> {
         ModelCheck { recovery: Some(Recovery::NonBlocking), ..self }
     }
 
-    /// Lets half of the random walks exceed the budget, and accepts a search that is cut off at a limit.
+    /// Also makes the untimed runs of a sweep, and accepts a search that is cut off at a limit.
     ///
-    /// They get seven more timers, one more crash, and on [links like TCP](Node::reconnected) one more drop,
-    /// as far as [`FAULTS`](Simulated::FAULTS) and [`TRUSTS_TIMERS`](Simulated::TRUSTS_TIMERS) allow each. A
-    /// report names the budget that found its violation. Leave this out if the budget is all that the
-    /// algorithm, or one of this check's properties, tolerates.
+    /// These runs start from boot, and keep to the algorithm's [fault model](Simulated::FAULTS) and
+    /// [workload](Simulated::request) instead of the budget and the clients' scripts. They check progress only
+    /// with [`can_recover`](Self::can_recover). They vary the size and the configuration, unless this check sets
+    /// either. Leave this out if the budget is all that the algorithm tolerates.
+    ///
+    /// If the algorithm has no untimed runs, or the check has properties of its own, a search that is cut off
+    /// is followed by random walks within the budget.
     pub fn look_further(self) -> Self {
         ModelCheck { looks_further: true, ..self }
     }
@@ -191,14 +196,10 @@ impl<A: Simulated> ModelCheck<A> {
         ModelCheck { max_memory: Some(bytes), ..self }
     }
 
-    /// Limits the states of the exhaustive search, and the steps of the random walks. The default is three
-    /// million.
-    pub fn max_states(mut self, states: u64) -> Self {
-        let first = SearchLimits::default().first;
-        let max_states = states.max(1);
-        self.search_limits =
-            SearchLimits { first: first.min(max_states), walked: max_states, most: max_states };
-        self
+    /// Limits the states of the exhaustive search. The default is three million, or 100,000 with
+    /// [`look_further`](Self::look_further), which samples at most twenty steps for each of these states.
+    pub fn max_states(self, states: u64) -> Self {
+        ModelCheck { max_states: Some(states.max(1)), ..self }
     }
 
     /// Runs the check as a test, and prints what it left unchecked.
@@ -225,7 +226,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// Creates a check from the text of a budget, and each client's requests.
     pub(super) fn parse(budget: &str, scripts: Vec<Vec<<A::Node as Node>::Request>>) -> Result<Self, String> {
         let (budget, wipes) = parse_budget(budget, scripts.iter().map(Vec::len).sum())?;
-        Ok(Self::of_scope(test_scope::<A>(budget, scripts)).wipes(wipes))
+        Ok(ModelCheck { is_pinned: false, ..Self::of_scope(test_scope::<A>(budget, scripts)).wipes(wipes) })
     }
 
     pub(super) fn scope_with_faults(&self) -> Result<ScopeWithFaults<A>, String> {
@@ -237,13 +238,11 @@ impl<A: Simulated> ModelCheck<A> {
         Ok((scope, faults))
     }
 
-    /// Returns a check of the same properties that only searches this budget, up to a number of states.
-    pub(super) fn exhaustive(&self, budget: Budget, max_states: u64) -> Self {
+    /// Returns a check of the same properties with another budget.
+    pub(super) fn with_budget(&self, budget: Budget) -> Self {
         ModelCheck {
             scope: Scope { budget, ..self.scope.clone() },
-            search_limits: SearchLimits { first: max_states, walked: 0, most: max_states },
             properties: self.properties.clone(),
-            looks_further: false,
             ..*self
         }
     }

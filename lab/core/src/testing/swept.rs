@@ -29,7 +29,7 @@ use crate::{
     simulated::Simulated,
     step_log,
     sweep::{
-        MAX_REPORTS, Options, Swept,
+        Failure, MAX_REPORTS, Options, Swept,
         coverage::Coverage,
         plan::Seeds,
         tally::{Tally, Violated},
@@ -38,9 +38,14 @@ use crate::{
     verdict::DETERMINISM,
 };
 
-const SHRINK_SECONDS: &str = "SYNOD_SHRINK_SECONDS";
+pub(super) const SHRINK_SECONDS: &str = "SYNOD_SHRINK_SECONDS";
 const SEARCH_STEPS: &str = "SYNOD_SEARCH_STEPS";
 const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own nodes, faults and settings: if the test now sets others, delete the kept file";
+
+/// Returns the time limit that the environment sets for shrinking.
+pub(super) fn shrink_time_limit() -> Option<Duration> {
+    super::env_number(SHRINK_SECONDS, "give a non-negative integer").map(Duration::from_secs)
+}
 
 /// A simulation test with fault injection. Each seed chooses a cluster, its clients and its faults, unless an
 /// option fixes them.
@@ -63,7 +68,7 @@ const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own no
 /// Each seed adds untimed runs, which delay messages and fire timers at will, and so find bugs that need rare
 /// timing. Two seeds in a thousand also make a guided search, which continues from rare states;
 /// `set("search.steps", 5_000_000)` gives one to every seed. These runs honour [`nodes`](Sweep::nodes),
-/// `search.*`, `mixed.*`, `liars.*`, `old_disk.*`, `large_values.*`, and `set("liveness.operations", 0)`, which
+/// `node.*`, `search.*`, `mixed.*`, `liars.*`, `old_disk.*`, `large_values.*`, and `set("liveness.operations", 0)`, which
 /// turns the liveness check off. With other settings or fewer faults they are skipped, and the sweep says so.
 ///
 /// # Mixed settings
@@ -163,7 +168,7 @@ impl Sweep {
     }
 
     /// Fixes any other setting, as `synod sweep --set` does. `node.batch` names the field `batch` of the
-    /// nodes' configuration. An unknown name fails the test, with a list of the valid ones.
+    /// nodes' configuration, so `set("node.bug", "no-fsync")` can plant a bug. An unknown name fails the test, with a list of the valid ones.
     #[must_use]
     pub fn set(mut self, name: &str, value: impl ToString) -> Sweep {
         self.overrides.set.push((name.to_owned(), value.to_string()));
@@ -245,7 +250,7 @@ impl Sweep {
     #[must_use]
     pub fn with_environment(self) -> Sweep {
         let number = |name| super::env_number(name, "give a non-negative integer");
-        let shrink_time_limit = number(SHRINK_SECONDS).map_or(self.shrink_time_limit, Duration::from_secs);
+        let shrink_time_limit = shrink_time_limit().unwrap_or(self.shrink_time_limit);
         let keep_going = number("SYNOD_KEEP_GOING").map_or(self.keep_going, |number| number > 0);
         let sweep = Sweep { shrink_time_limit, keep_going, ..self };
         match number(SEARCH_STEPS) {
@@ -400,29 +405,21 @@ impl Sweep {
             self.test.name
         ));
         let limit = Limit::start(self.shrink_time_limit, self.print_violation);
-        let (config, node_settings) = self.settings_of(seed, options);
-
-        // Any of the seed's runs may have failed, so they are repeated in the sweep's order.
-        let found = search::investigate(subject, &config, &node_settings)
-            .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?))
-            .or_else(|| {
-                search::investigate(subject, &options.mixed_config(subject, &config)?, &node_settings)
-            })
-            .or_else(|| {
-                let (large, node_settings) = options.large_values_run(subject, &config).ok()??;
-                search::investigate(subject, &large, &node_settings)
-            });
-        let Some(search::Found { counterexample, before: unshrunk_length, effort: shrink_effort }) = found
-        else {
+        let Some(Failure { found, kind, .. }) = options.investigate(subject, seed) else {
             // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no
             // differing step to show.
             return determinism::report(seed, None);
         };
 
+        let search::Found { counterexample, before: unshrunk_length, effort: shrink_effort } = found;
         let path = self.test.file(seed);
         let saved = save_failure(subject, &counterexample, &path);
         // The note warns if shrinking stopped early, so that a shorter counterexample may exist.
         let note = limit.note(SHRINK_SECONDS).or_else(|| shrink_effort.note());
+        let note = note
+            .into_iter()
+            .chain([format!("  found in {kind}")])
+            .reduce(|note, origin| note + "\n" + &origin);
         report(
             subject,
             &counterexample,

@@ -13,7 +13,7 @@ use synod_simulator::{
 };
 
 use super::{
-    FailingRun, SEARCH_KEY,
+    FailingRun, SEARCH_KEY, Totals,
     setup::{Checks, Setup},
 };
 use crate::{simulated::Simulated, subject::SearchProgress};
@@ -31,27 +31,50 @@ const DEFAULT_MEMORY_MIB: u64 = 64;
 /// that takes no steps.
 const STEPS_PER_BRANCH: u64 = 100;
 
-/// Searches until a walk fails, the budget of steps is spent, or `progress` returns false.
-pub(super) fn search<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<FailingRun<A>> {
-    let default_nodes =
-        DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == config.seed % 1_000).map(|(_, nodes)| *nodes);
-    let settings = config.sweep;
-    // Unless `search.steps` is set, only the seeds of `DEFAULT_SEARCHES` search.
-    let default_steps = if default_nodes.is_some() { DEFAULT_STEPS } else { 0 };
-    let step_budget = settings.search_steps.unwrap_or(default_steps);
-    if step_budget == 0 {
+/// The size of a search.
+#[derive(Clone, Copy)]
+pub(super) struct Budget {
+    pub(super) steps: u64,
+    /// The size of the cluster, which is otherwise drawn.
+    pub(super) nodes: Option<u32>,
+    /// Whether the search ends early if it hardly finds new states.
+    pub(super) may_dry_up: bool,
+}
+
+impl Budget {
+    /// Unless `search.steps` is set, only the seeds of `DEFAULT_SEARCHES` search. A user who has set it gets all
+    /// those steps.
+    pub(super) fn of_seed(config: &Config) -> Budget {
+        let default = DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == config.seed % 1_000);
+        let default_steps = if default.is_some() { DEFAULT_STEPS } else { 0 };
+        let given = config.sweep.search_steps;
+        Budget {
+            steps: given.unwrap_or(default_steps),
+            nodes: default.map(|(_, nodes)| *nodes),
+            may_dry_up: given.is_none(),
+        }
+    }
+}
+
+/// Searches until a walk fails, the budget is spent, or `progress` returns false.
+pub(super) fn search<A: Simulated>(
+    config: &Config,
+    budget: Budget,
+    progress: SearchProgress<'_>,
+) -> Option<FailingRun<A>> {
+    if budget.steps == 0 {
         return None;
     }
-    let memory_bytes = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY_MIB).saturating_mul(1 << 20);
+    let memory_bytes = config.sweep.search_memory_mib.unwrap_or(DEFAULT_MEMORY_MIB).saturating_mul(1 << 20);
 
     // The search draws its cluster and workload from a random stream of its own.
     let setup = Setup::<A>::for_search(
         config,
-        default_nodes,
+        budget.nodes,
         &mut Draws::new(config.seed, Site::Swarm, SEARCH_KEY, 0),
-    );
+    )?;
 
-    let mut guide = Guide::new(config.seed, step_budget, memory_bytes);
+    let mut guide = Guide::new(config.seed, budget.steps, memory_bytes, budget.may_dry_up);
     while let Some(Plan { start, branches }) = guide.plan() {
         let branches_per_boot = if A::CAN_BE_CLONED { branches.len() } else { 1 };
         let failing = branches
@@ -86,10 +109,10 @@ fn walk_branches<A: Simulated>(
         let steps_at_start = cluster.steps();
         setup.walk(&mut cluster, &mut walker, &[*branch]);
         let steps_after_branch = cluster.steps();
-        guide.spend(steps_after_branch - steps_at_start + STEPS_PER_BRANCH);
+        let steps = steps_after_branch - steps_at_start + STEPS_PER_BRANCH;
 
         // Only a new state is worth the cost of the liveness check.
-        let found_new_state = guide.learn(start, *branch, &walker);
+        let found_new_state = guide.learn(start, *branch, steps, &walker);
         let checks = if found_new_state { Checks::SafetyAndLiveness } else { Checks::Safety };
         // The list of actions stays empty here, because `walk_from_boot` records it after a failure.
         let fails = setup.check(&mut cluster, &invariants, Vec::new(), checks).is_some();
@@ -112,8 +135,8 @@ fn walk_branches<A: Simulated>(
 /// Repeats a failing walk without any clone, to list its actions. This rules out false positives from clones
 /// that share state.
 fn walk_from_boot<A: Simulated>(setup: &Setup<A>, segments: &[WalkSegment]) -> Option<FailingRun<A>> {
-    let invariants = RefCell::new(setup.watch());
-    let mut cluster = setup.boot(&invariants);
-    let actions = setup.walk(&mut cluster, &mut Walker::default(), segments);
-    setup.check(&mut cluster, &invariants, actions, Checks::SafetyAndLiveness)
+    let totals = &mut Totals::default();
+    setup.run(Checks::SafetyAndLiveness, totals, &|cluster| {
+        setup.walk(cluster, &mut Walker::default(), segments)
+    })
 }

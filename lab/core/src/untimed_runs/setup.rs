@@ -10,20 +10,23 @@
 //! A `Setup` boots a cluster, lets one of the simulator's schedulers drive it, and checks the result.
 use std::cell::RefCell;
 
-use synod_protocol::{ClientCall, NodeId, Nodes, Violation};
+use synod_protocol::{ClientCall, ConfigOf, NodeId, Nodes, Violation};
 use synod_simulator::{
-    Config, Draws, DynObserver, Fault, Tolerance,
+    Config, Draws, DynObserver, Fault, SweepSettings, Tolerance,
     untimed::{
         self, Action, Judge as _, LostDisks, RandomChoices, WalkOptions, WalkSegment, Walker,
         with_late_replies, with_old_disk, with_race,
     },
 };
 
-use super::{FailingRun, HISTORIES_ARE_DECIDED};
+use super::{FailingRun, HISTORIES_ARE_DECIDED, Totals};
 use crate::{
     executions::{Abandoned, Executions},
     load::{Load, take_size},
-    simulated::{Invariants, Simulated},
+    node_fields::set_field,
+    node_knobs,
+    simulated::{Invariants, Simulated, to_json},
+    subject::try_node_config_from_json,
     verdict::{
         CLIENTS, HistoryVerdict, UntimedChecker, algorithm_survives_wipe, history_verdict, is_about_time,
         is_liveness_failure, tolerance_allows_wipe,
@@ -59,19 +62,28 @@ pub(super) struct Setup<A: Simulated> {
 
 impl<A: Simulated> Setup<A> {
     /// Draws the setup of the random walks.
-    pub(super) fn for_walks(timed_config: &Config, draws: &mut Draws) -> Self {
+    pub(super) fn for_walks(timed_config: &Config, draws: &mut Draws) -> Option<Self> {
         let nodes = random_size(timed_config, draws);
         let loses_disks = Self::may_lose_disks(timed_config) && draws.chance(0.75);
         Setup::new(timed_config, nodes, loses_disks, draws.bits(), draws)
-            .with_random_or_default_workload(draws)
+            .map(|setup| setup.with_random_or_default_workload(draws))
+    }
+
+    /// Draws the setup of a race. Races are short, so they can afford the sizes at which two quorums may share
+    /// only a small part.
+    pub(super) fn for_race(timed_config: &Config, draws: &mut Draws) -> Option<Self> {
+        let nodes = [3, 3, 3, 3, 5, 5, 5, 7][draws.below(8) as usize];
+        let loses_disks = false;
+        Setup::new(timed_config, nodes, loses_disks, draws.bits(), draws)
+            .map(|setup| setup.with_random_or_default_workload(draws))
     }
 
     /// Draws the setup of a guided search. A sweep has few searches, so each may lose disks if the algorithm
     /// tolerates that.
-    pub(super) fn for_search(timed_config: &Config, nodes: Option<u32>, draws: &mut Draws) -> Self {
+    pub(super) fn for_search(timed_config: &Config, nodes: Option<u32>, draws: &mut Draws) -> Option<Self> {
         let nodes = nodes.unwrap_or_else(|| random_size(timed_config, draws));
         Setup::new(timed_config, nodes, Self::may_lose_disks(timed_config), draws.bits(), draws)
-            .with_random_or_default_workload(draws)
+            .map(|setup| setup.with_random_or_default_workload(draws))
     }
 
     /// A drawn workload may spread its calls over more keys than a walk has calls, so half of the walks take
@@ -82,7 +94,7 @@ impl<A: Simulated> Setup<A> {
 
     /// Draws the setup of a run with late replies. Runs that lose disks mostly get five nodes, because only
     /// then can a majority be unaware of two lost disks.
-    pub(super) fn for_late_replies(timed_config: &Config, draws: &mut Draws) -> Self {
+    pub(super) fn for_late_replies(timed_config: &Config, draws: &mut Draws) -> Option<Self> {
         let loses_disks = Self::may_lose_disks(timed_config) && draws.chance(0.5);
         let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 };
         let choice_seed = !timed_config.seed;
@@ -91,22 +103,22 @@ impl<A: Simulated> Setup<A> {
 
     /// Draws the setup of a run in which a replaced disk boots again. Some sizes and workloads can spare no
     /// disk, so this draws a few times.
-    pub(super) fn for_old_disk(timed_config: &Config, draws: &mut Draws) -> Self {
+    pub(super) fn for_old_disk(timed_config: &Config, draws: &mut Draws) -> Option<Self> {
         let mut draw = || {
             let nodes = [3, 3, 4, 5, 5, 7][draws.below(6) as usize];
             let loses_disks = true;
             Self::new(timed_config, nodes, loses_disks, draws.bits(), draws)
-                .with_random_or_default_workload(draws)
+                .map(|setup| setup.with_random_or_default_workload(draws))
         };
         for _ in 0..8 {
-            let setup = draw();
+            let setup = draw()?;
             let UntimedChecker { nodes, ref config, .. } = setup.checker;
             for id in (1..=nodes).map(NodeId) {
                 // The first test covers the drawn workload, and the second the drawn settings.
                 if tolerance_allows_wipe(&setup.tolerance, nodes, id)
                     && algorithm_survives_wipe::<A>(config, nodes, id)
                 {
-                    return setup;
+                    return Some(setup);
                 }
             }
         }
@@ -120,14 +132,14 @@ impl<A: Simulated> Setup<A> {
 
     /// Draws the workload and the node settings. A seed with Byzantine nodes ignores `nodes` and keeps the
     /// size of its timed run, because their plan is made for that size. So does a seed whose size the user
-    /// has set.
+    /// has set. There is no setup if the user's settings conflict with the drawn ones.
     fn new(
         timed_config: &Config,
         nodes: u32,
         loses_disks: bool,
         choice_seed: u64,
         draws: &mut Draws,
-    ) -> Self {
+    ) -> Option<Self> {
         // The Byzantine nodes are those of the timed run, without the parts of their plan that need a clock.
         let liars = timed_config.liars.plan.untimed();
         let has_fixed_size = timed_config.sweep.keeps_size || !liars.is_empty();
@@ -149,22 +161,31 @@ impl<A: Simulated> Setup<A> {
         }
 
         let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
-        let config = A::random_config(nodes, draws);
-        // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks do not
-        // drift.
-        let no_drift = Some(0);
-        let config =
-            A::with_clock_drift(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
+        let config = node_config::<A>(&timed_config.sweep, nodes, loses_disks, draws);
+        let Some(config) = config else {
+            // The user's settings may suit only the size of the timed run, for which they were validated.
+            if timed_config.sweep.keeps_size {
+                return None;
+            }
+            let sweep = SweepSettings { keeps_size: true, ..timed_config.sweep.clone() };
+            return Self::new(
+                &Config { sweep, ..timed_config.clone() },
+                nodes,
+                loses_disks,
+                choice_seed,
+                draws,
+            );
+        };
 
         let checker = UntimedChecker { nodes, config, has_liveness_phase: false, liars };
-        Setup {
+        Some(Setup {
             checker,
             tolerance,
             load,
             loses_disks,
             checks_liveness: timed_config.liveness.operations > 0,
             choice_seed,
-        }
+        })
     }
 
     pub(super) fn watch(&self) -> Watch<A::Node> {
@@ -244,6 +265,22 @@ impl<A: Simulated> Setup<A> {
         scheduler(&options, self.loses_disks.then_some(&lost_disks))
     }
 
+    /// Boots a cluster, lets a scheduler drive it, and checks the run.
+    pub(super) fn run(
+        &self,
+        checks: Checks,
+        totals: &mut Totals,
+        scheduler: &dyn Fn(&mut ObservedCluster<'_, A::Node>) -> Vec<Action<A::Node>>,
+    ) -> Option<FailingRun<A>> {
+        let watch = RefCell::new(self.watch());
+        let mut cluster = self.boot(&watch);
+        let actions = scheduler(&mut cluster);
+        let failing = self.check(&mut cluster, &watch, actions, checks);
+        totals.steps += cluster.steps();
+        totals.has_answer |= cluster.calls().iter().any(|call| call.returned.is_some());
+        failing
+    }
+
     /// Checks a run that has taken these actions.
     pub(super) fn check(
         &self,
@@ -281,6 +318,33 @@ impl<A: Simulated> Setup<A> {
         })?;
         Some((untimed::Counterexample { nodes: checker.nodes, actions, violation }, checker.config.clone()))
     }
+}
+
+/// Returns the configuration of a run's nodes, or `None` if the user's settings make it invalid.
+fn node_config<A: Simulated>(
+    sweep: &SweepSettings,
+    nodes: u32,
+    loses_disks: bool,
+    draws: &mut Draws,
+) -> Option<ConfigOf<A>> {
+    let config = match &sweep.node_config {
+        Some(given) => try_node_config_from_json::<A>(given).ok()?,
+        None => A::random_config(nodes, draws),
+    };
+    // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks do not drift.
+    let no_drift = Some(0);
+    let config = A::with_clock_drift(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
+    if sweep.node_overrides.is_empty() {
+        return Some(config);
+    }
+
+    let mut fields = to_json(&config).ok()?;
+    for (name, value) in &sweep.node_overrides {
+        let path = name.strip_prefix(node_knobs::PREFIX)?;
+        set_field(|fields| try_node_config_from_json::<A>(fields).map(drop), &mut fields, path, value.trim())
+            .ok()?;
+    }
+    try_node_config_from_json::<A>(&fields).ok().filter(|config| A::validate(config, nodes).is_ok())
 }
 
 /// Checks the clients' history. Only the original one can show a violation.

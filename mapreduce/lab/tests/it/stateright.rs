@@ -14,5 +14,5 @@ fn a_bad_record_is_skipped() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 10_035);
+    assert_eq!(checker.unique_state_count(), 9_975);
 }

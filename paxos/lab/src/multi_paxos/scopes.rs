@@ -32,7 +32,7 @@ impl Explored for MultiPaxos {
 
 /// n1 has voted for its own proposal and stepped down. That proposal and the prepare of n2 are both in flight
 /// to n3. If the proposal arrives first, it is chosen, and n2 must take it over. Otherwise n3 must refuse it,
-/// because n2 may give the slot to another command.
+/// because n2 may give the slot to another command. The proposal may also reach n2 itself.
 fn rivals() -> Scope<MultiPaxosNode> {
     let mut scope = takeover("rivals", Budget { crashes: 1, requests: 1, ..Budget::default() });
     scope.opening.extend([
@@ -40,7 +40,6 @@ fn rivals() -> Scope<MultiPaxosNode> {
         // only at the second quorum check, because the first still counts earlier replies.
         Opening::Fire(NodeId(1), Timer::CheckQuorum),
         Opening::Fire(NodeId(1), Timer::CheckQuorum),
-        Opening::Lose(NodeId(2)),
         Opening::Fire(NodeId(2), Timer::Election),
         Opening::Lose(NodeId(1)),
     ]);

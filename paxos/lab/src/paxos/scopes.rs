@@ -40,13 +40,9 @@ fn overtaken(name: &'static str) -> Scope<PaxosNode> {
     }
 }
 
-/// The situation of `overtaken`, some steps later: the other acceptors know of the first proposer's own vote,
-/// and the first proposer has received the second one's prepare.
+/// The situation of `overtaken`, one step later: the first proposer has received the second one's prepare.
 fn overtaken_later() -> Scope<PaxosNode> {
     let mut scope = overtaken("small");
-    let votes = [2, 3].map(|node| Opening::Deliver("Accepted", NodeId(node)));
-    // The votes arrive just before the second call.
-    scope.opening.splice(4..4, votes);
     scope.opening.push(Opening::Deliver("Prepare", NodeId(1)));
     scope
 }

@@ -18,7 +18,7 @@ fn rival_proposers_choose_one_value() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 128_460);
+    assert_eq!(checker.unique_state_count(), 38_684);
 }
 
 /// A leader takes over a vote of an earlier ballot, and a server may crash.
@@ -28,5 +28,5 @@ fn a_new_leader_keeps_what_may_be_chosen() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 13_643);
+    assert_eq!(checker.unique_state_count(), 26_800);
 }

@@ -56,8 +56,7 @@ fn of_figure_2<N: EitherNode>() -> Vec<Scope<N>> {
         votes("medium-votes", each),
         sessions("medium-sessions", doubted(), Budget { timers: 1, requests: 2, retries: 1, ..none }),
         reads("medium-reads", doubted(), Budget { timers: 1, requests: 2, ..none }),
-        // A message may stay in flight forever, which is equivalent to a loss and costs no budget. Explicit
-        // losses would only multiply the states.
+        // A message may stay in flight forever, which is equivalent to a loss and costs no budget.
         takeover("large", Budget { drops: 0, timers: 1, requests: 2, ..each }),
     ]
 }
@@ -80,12 +79,12 @@ fn scope<N: EitherNode>(
     Scope { opening, scripts, fires, ..Scope::new(name, about, 3, Raft::config(3).into(), budget) }
 }
 
-/// n1 has copied a command to n2, but not to n3, and either of them may time out. n1 may commit the command
-/// at any moment, so n3 must not win n2's vote (§5.4.1). If n2 wins first, it commits the command together
-/// with an entry of its own term (§5.4.2).
+/// n1 has copied a command to n2, and its copy for n3 is in flight. Either of them may time out. n1 may
+/// commit the command at any moment, so n3 must not win n2's vote without it (§5.4.1). If n2 wins first, it
+/// commits the command together with an entry of its own term (§5.4.2).
 fn inherited<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     let mut opening = leader();
-    opening.extend([Opening::Call(0, N1), Opening::Deliver("AppendEntries", N2), Opening::Lose(N3)]);
+    opening.extend([Opening::Call(0, N1), Opening::Deliver("AppendEntries", N2)]);
     opening.extend(leader_contact_expires());
     let about = "a command is committed across a change of leader, with crash and restart";
     scope(name, about, budget, opening, vec![vec![put(1)]])

@@ -15,7 +15,7 @@ fn a_new_leader_keeps_what_was_committed() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 6_991);
+    assert_eq!(checker.unique_state_count(), 3_201);
 }
 
 /// This is the situation of Figure 8 of the Raft paper.
@@ -25,5 +25,5 @@ fn an_entry_of_an_earlier_term_is_not_committed_by_counting() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 2_856);
+    assert_eq!(checker.unique_state_count(), 1_659);
 }

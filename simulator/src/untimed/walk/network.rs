@@ -107,6 +107,8 @@ pub(super) struct PendingFaults {
     stale_replies_left: u32,
     /// Whether no message is held, apart from those that cross the partition.
     is_network_healthy: bool,
+    /// Whether an ambush has ended the move.
+    pub(super) is_interrupted: bool,
 }
 
 impl PendingFaults {
@@ -261,7 +263,8 @@ impl Walk<'_> {
     pub(super) fn deliver_within(&mut self, group: &[NodeId]) {
         let is_inside = |place| node_at(place).is_none_or(|id| group.contains(&id));
         let mut deliveries = 0;
-        let mut delayed_to_self = Vec::new();
+        let mut is_paused = false;
+        let mut postponed = Vec::new();
         self.inject_pending_faults();
 
         // Each hop delivers, in random order, what the previous hop sent.
@@ -273,40 +276,34 @@ impl Walk<'_> {
             for packet in mem::take(&mut self.walker.deliverable) {
                 let Address { from, to, .. } = packet.address;
                 let is_slow = self.is_slow(&packet);
-                if from == to && is_slow {
+                let is_cut = self.pending.is_interrupted || !is_inside(from) || !is_inside(to);
+                if is_paused || (from == to && is_slow) {
                     // A node's message to itself is never held. It only waits for the next move.
-                    delayed_to_self.push(packet);
-                } else if from != to
-                    && packet.receiver().is_some()
-                    && (is_slow || !is_inside(from) || !is_inside(to))
-                {
+                    postponed.push(packet);
+                } else if from != to && packet.receiver().is_some() && (is_slow || is_cut) {
                     self.hold(packet);
                 } else {
                     deliveries += 1;
+                    let kind = packet.kind;
                     self.deliver_new(packet);
+                    if let (Place::Node(sender), Place::Node(receiver)) = (from, to) {
+                        self.spring_ambush(kind, sender, receiver);
+                    }
                     self.inject_pending_faults();
+                    is_paused = self.style.interleave > 0.0 && self.draws.chance(self.style.interleave);
                 }
             }
         }
 
         // If a limit ended the loop, some messages are still undelivered.
         self.hold_deliverable();
-        self.walker.deliverable.extend(delayed_to_self);
+        self.walker.deliverable.extend(postponed);
     }
 
     /// Draws whether a packet misses this move.
     fn is_slow(&mut self, packet: &Packet) -> bool {
-        if self.pending.is_network_healthy || packet.receiver().is_none() {
-            return false;
-        }
-        // While a message that waits for its sender's fsync is held, a crash can still lose the unsynced
-        // records.
-        let waits_for_disk = self.style.slow_disks > 0.0 && self.cluster.waits_for_disk(&packet.address);
-        self.draws.chance(if waits_for_disk {
-            self.style.slow_disks
-        } else {
-            self.style.hold_probability(packet.kind)
-        })
+        let may_be_slow = !self.pending.is_network_healthy && packet.receiver().is_some();
+        may_be_slow && self.draws.chance(self.style.hold_probability(packet.kind))
     }
 
     /// Holds the deliverable messages between nodes. A node's messages to itself stay deliverable, because it

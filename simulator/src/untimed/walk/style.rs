@@ -2,7 +2,7 @@
 //! applies one [`Stimulus`], and then delivers the resulting messages or holds them for later.
 //!
 //! A deep bug needs several kinds of event often, and the others almost never. With independent
-//! probabilities, such a combination is rare. So there are seven styles, each for one class of bug, and a
+//! probabilities, such a combination is rare. So there are eight styles, each for one class of bug, and a
 //! walk draws only the details. `scripts/bench-detection` measures them.
 use crate::untimed::flights::digest;
 use crate::untimed::seeds::Purpose;
@@ -18,6 +18,8 @@ pub(super) enum Stimulus {
     /// Time passes on one side of the partition, until its next timer is due.
     Time,
     Call,
+    /// One side of the partition serves so many calls that the other falls far behind.
+    ManyCalls,
     Retry,
     /// A held message arrives, from either side.
     OldMessage,
@@ -26,6 +28,8 @@ pub(super) enum Stimulus {
     /// The held messages of one recent step go on.
     Resume,
     Crash,
+    /// Timers fire on the larger side of the partition, until it answers a call.
+    Serve,
 }
 
 impl Stimulus {
@@ -35,20 +39,22 @@ impl Stimulus {
 }
 
 /// The relative frequencies of the stimuli.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 struct Weights {
     timer: u64,
     timeouts: u64,
     time: u64,
     call: u64,
+    many_calls: u64,
     old_message: u64,
     resume: u64,
     crash: u64,
+    serve: u64,
 }
 
 /// Each `f64` is a probability.
 #[derive(Clone, Copy)]
-pub(super) struct Style {
+pub(in crate::untimed) struct Style {
     seed: u64,
     pub(super) moves: u32,
     weights: Weights,
@@ -70,10 +76,10 @@ pub(super) struct Style {
     pub(super) bare_majority: f64,
     /// A broadcast reaches less than a majority, until a later move resumes it.
     pub(super) pause: f64,
+    /// A move ends after a delivery, and leaves the other messages to the next one.
+    pub(super) interleave: f64,
     /// A kind of message is slow throughout the walk.
     pub(super) slow_kinds: f64,
-    /// A message is held if it waits for its sender's disk, so that a crash can still lose those records.
-    pub(super) slow_disks: f64,
 
     /// Whether delivered messages leave copies, which may arrive again much later.
     pub(super) copies: bool,
@@ -88,20 +94,40 @@ pub(super) struct Style {
     pub(super) crash_after_new_role: f64,
     /// The messages that a node sent right before such a crash are held.
     pub(super) hold_pre_crash: f64,
+    /// A move awaits a kind of message, and a fault follows its arrival.
+    pub(super) ambush: f64,
     /// Whether crashes lose the disk, where the algorithm tolerates that.
     pub(super) wipes: bool,
     /// Whether a restarted node recovers in a healthy network.
     pub(super) healthy_recovery: bool,
 }
 
+/// A style that is listed several times is drawn more often.
+pub(in crate::untimed) const STYLES: [fn(Style, &mut Draws) -> Style; 11] = [
+    split_brain,
+    churn,
+    amnesia,
+    crashes_after_sends,
+    restarts,
+    shifting_majorities,
+    shifting_majorities,
+    reigns,
+    reigns,
+    reigns,
+    single_steps,
+];
+
 impl Style {
     pub(super) fn of(seed: u64) -> Style {
         // The style has its own random stream, apart from that of the moves.
         let draws = &mut Purpose::WalkStyle.draws(seed);
         let base = Style::base(seed, draws);
-        let styles =
-            [split_brain, churn, amnesia, crashes_after_sends, slow_disks, restarts, shifting_majorities];
-        one_of(draws, &styles)(base, draws)
+        STYLES[Style::family(seed)](base, draws)
+    }
+
+    /// Returns the index in [`STYLES`] of the style with this seed.
+    pub(in crate::untimed) fn family(seed: u64) -> usize {
+        (digest(&seed) % STYLES.len() as u64) as usize
     }
 
     /// Partitions come and go, and nothing else goes wrong.
@@ -116,7 +142,7 @@ impl Style {
                 call: one_of(draws, &[12, 32]),
                 old_message: 4,
                 resume: 4,
-                crash: 0,
+                ..Weights::default()
             },
             burst: one_of(draws, &[0.0, 0.4]),
             same_node: 0.0,
@@ -127,29 +153,33 @@ impl Style {
             bare_majority: 0.0,
             pause: 0.0,
             slow_kinds: 0.0,
-            slow_disks: 0.0,
             copies: draws.chance(0.5),
             stale_replies: 0.0,
             overtaking: 0.0,
             crash_after_send: 0.0,
             crash_after_new_role: 0.0,
             hold_pre_crash: 0.0,
+            ambush: 0.0,
+            interleave: 0.0,
             wipes: draws.chance(0.3),
             healthy_recovery: true,
         }
     }
 
     pub(super) fn stimulus(&self, draws: &mut Draws) -> Stimulus {
-        let Weights { timer, timeouts, time, call, old_message, resume, crash } = self.weights;
+        let Weights { timer, timeouts, time, call, many_calls, old_message, resume, crash, serve } =
+            self.weights;
         let options = [
             (Stimulus::Timer, timer),
             (Stimulus::Timeouts, timeouts),
             (Stimulus::Time, time),
             (Stimulus::Call, call),
+            (Stimulus::ManyCalls, many_calls),
             (Stimulus::Retry, call / 8),
             (Stimulus::OldMessage, old_message),
             (Stimulus::Resume, resume),
             (Stimulus::Crash, crash),
+            (Stimulus::Serve, serve),
         ];
         pick_weighted(options, draws).unwrap_or(Stimulus::Call)
     }
@@ -177,7 +207,15 @@ fn split_brain(base: Style, draws: &mut Draws) -> Style {
     let time = one_of(draws, &[0, 8]);
     Style {
         moves: 80,
-        weights: Weights { timer: 4, timeouts: 32, time, call: 32, old_message: 1, resume: 0, crash: 0 },
+        weights: Weights {
+            timer: 4,
+            timeouts: 32,
+            time,
+            call: 32,
+            old_message: 1,
+            resume: 0,
+            ..base.weights
+        },
         burst: one_of(draws, &[0.4, 0.7]),
         repartition: 0.5,
         healed: 0.0,
@@ -230,25 +268,6 @@ fn crashes_after_sends(base: Style, draws: &mut Draws) -> Style {
     }
 }
 
-/// Records stay unsynced while their node goes on, so its early sends may reveal what a crash then loses.
-fn slow_disks(base: Style, draws: &mut Draws) -> Style {
-    Style {
-        moves: 30,
-        weights: Weights {
-            timer: 4,
-            time: 2,
-            call: 32,
-            old_message: 1,
-            resume: 2,
-            crash: 12,
-            ..base.weights
-        },
-        slow_disks: one_of(draws, &[0.5, 0.9]),
-        wipes: false,
-        ..base
-    }
-}
-
 /// A node restarts, repeats a request, and gets the replies from before its restart.
 fn restarts(base: Style, draws: &mut Draws) -> Style {
     Style {
@@ -272,6 +291,7 @@ fn shifting_majorities(base: Style, draws: &mut Draws) -> Style {
             old_message: one_of(draws, &[1, 8]),
             resume: 8,
             crash: one_of(draws, &[0, 8, 8]),
+            ..base.weights
         },
         burst: 0.0,
         healed: 1.0,
@@ -280,6 +300,35 @@ fn shifting_majorities(base: Style, draws: &mut Draws) -> Style {
         pause: one_of(draws, &[0.15, 0.35, 0.35]),
         overtaking: one_of(draws, &[0.0, 0.3]),
         healthy_recovery: draws.chance(0.5),
+        ..base
+    }
+}
+
+/// One leader after another serves calls, and faults strike in the middle of its election or of a recovery.
+fn reigns(base: Style, draws: &mut Draws) -> Style {
+    let many_calls = one_of(draws, &[0, 2, 2]);
+    Style {
+        moves: 36,
+        weights: Weights { call: 6, many_calls, serve: 8, crash: 3, ..Weights::default() },
+        burst: 0.0,
+        repartition: one_of(draws, &[0.3, 0.5]),
+        healed: 0.1,
+        isolate_leader: 0.5,
+        ambush: 0.7,
+        healthy_recovery: false,
+        ..base
+    }
+}
+
+/// A short walk with few faults, whose stimuli come between the single messages of an exchange.
+fn single_steps(base: Style, draws: &mut Draws) -> Style {
+    Style {
+        moves: 40,
+        weights: Weights { timer: 8, timeouts: 0, time: 4, call: 8, crash: 1, ..base.weights },
+        burst: 0.0,
+        repartition: 0.15,
+        healed: one_of(draws, &[0.1, 0.8]),
+        interleave: one_of(draws, &[0.1, 0.3]),
         ..base
     }
 }

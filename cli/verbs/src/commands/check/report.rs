@@ -6,12 +6,12 @@ use synod_lab_core::{
     Subject,
     commands::{program, shell_quote},
     counterexample::MAX_ROWS,
-    explore::{CheckReport, Found, FurtherWalks, Listed},
+    explore::{CheckReport, Found, Listed, Sampled},
     protocol::verdicts::{Verdict, Verdicts},
     styles::{BAD, DIM, GOOD, UNSURE, count},
     verdict::LIVENESS,
 };
-use synod_model_check::{ASSERTION, Budget, Counts, Engine};
+use synod_model_check::{ASSERTION, Counts, Engine, NO_ASSERTION_FAILS};
 use synod_simulator::Config;
 
 use crate::{
@@ -93,8 +93,8 @@ impl Report {
     /// Formats the speed. It goes to stderr, because it differs between runs.
     pub(super) fn pace(&self) -> String {
         let seconds = self.elapsed.as_secs_f64().max(1e-9);
-        let CheckReport { counts, walk_steps, further, .. } = self.exploration;
-        let steps = counts.generated + walk_steps + further.map_or(0, |walks| walks.steps);
+        let CheckReport { counts, sampled, .. } = self.exploration;
+        let steps = counts.generated + sampled.untimed_steps + sampled.walk_steps;
         format!("{seconds:.1} s, {} steps a second", grouped((steps as f64 / seconds) as u64))
     }
 
@@ -115,14 +115,12 @@ impl Report {
                 self.engine()
             ),
         ];
-        if let Some(FurtherWalks { budget, steps, .. }) = explored.further {
-            lines.push(format!("  further    {} steps of random walks with {budget}", grouped(steps)));
+        if explored.sampled != Sampled::default() {
+            lines.push(format!("  sampled    {}", explored.sampled));
         }
 
-        let always = explored
-            .always
-            .iter()
-            .map(|name| if *name == ASSERTION { "no assertion of a node fails" } else { name });
+        let always =
+            explored.always.iter().map(|name| if *name == ASSERTION { NO_ASSERTION_FAILS } else { name });
         lines.push(format!("  always     {}", always.collect::<Vec<_>>().join(" · ")));
         lines.push(format!("  unchecked  {} (sweeps check these)", self.left_to_sweeps(subject).join(" · ")));
 
@@ -183,7 +181,7 @@ impl Report {
         }
     }
 
-    /// Says what was exhaustive, and what was only sampled.
+    /// Says how far the exhaustive search has come.
     fn describe_incomplete(&self, lines: &mut Vec<String>) {
         let why = if self.was_interrupted { "interrupted" } else { "search incomplete" };
         lines.push(format!("{UNSURE}? {why}{UNSURE:#}: no violation in the explored states"));
@@ -191,27 +189,25 @@ impl Report {
             lines.push(format!("  stopped    at {limit}, which --memory sets"));
         }
 
-        let CheckReport { counts: Counts { depth, .. }, walk_steps, .. } = self.exploration;
+        let CheckReport { counts: Counts { depth, .. }, sampled, .. } = self.exploration;
         if self.engine == Engine::Bfs && depth > 1 {
             lines.push(format!("  covered    every path of up to {}", count(depth - 1, "action")));
-            if walk_steps > 0 {
-                lines.push(format!(
-                    "  sampled    longer paths, by {} steps of random walks",
-                    grouped(walk_steps)
-                ));
-            }
-            lines.push("  next       a higher limit, or a smaller --budget".into());
+            let sampling =
+                if sampled == Sampled::default() { "--look-further to sample deeper runs, " } else { "" };
+            lines.push(format!("  next       {sampling}a higher limit, or a smaller --budget"));
         }
     }
 
     fn describe_violation(&self, subject: &Subject, found: &Found, lines: &mut Vec<String>) {
-        let Found { counterexample, depth, can_be_replayed } = found;
+        let Found { counterexample, depth, can_be_replayed, sampled_by } = found;
         let message = counterexample.violation.message();
         let actions = count(counterexample.actions().len() as u64, "action");
         lines.push(format!("{BAD}✗ {}{BAD:#}: {message}", counterexample.violation.heading()));
         lines.push(format!("  {actions}; the checker found it at depth {depth}"));
-        lines.push(match self.larger_budget_of_violation() {
-            Some(budget) => format!("  found by a walk beyond these bounds, with the budget {budget}"),
+        lines.push(match sampled_by {
+            Some(kind) => {
+                format!("  found in {kind}, which keeps to the fault model and not to these bounds")
+            }
             None => "  found within these bounds".to_owned(),
         });
         lines.push(String::new());
@@ -223,18 +219,6 @@ impl Report {
             );
         }
         self.add_replay_hint(0, lines);
-    }
-
-    /// Returns the budget of the walk that has found the violation, if it is larger than the scope's.
-    fn larger_budget_of_violation(&self) -> Option<Budget> {
-        self.exploration.further.filter(|walks| walks.has_violation).map(|walks| walks.budget)
-    }
-
-    /// Returns the scope's limits as JSON, with those of a larger budget in their place.
-    fn budget_json(&self, larger: Option<Budget>) -> Value {
-        let limits =
-            self.exploration.budget.iter().copied().chain(larger.into_iter().flat_map(Budget::parts));
-        limits.map(|(name, limit)| (name.to_owned(), json!(limit))).collect()
     }
 
     /// Adds the command that plays this one of the files, and the timeline that lies beside it.
@@ -258,18 +242,15 @@ impl Report {
             "algorithm": self.algorithm,
             "scope": explored.scope,
             "nodes": explored.nodes,
-            "budget": self.budget_json(None),
+            "budget": Value::from_iter(explored.budget.iter().copied()),
             "bounds": self.bounds(),
             "engine": self.engine(),
             "states": explored.counts.unique,
             "steps": explored.counts.generated,
             "depth": explored.counts.depth,
             "exhausted": self.is_exhausted(),
-            "walk_steps": explored.walk_steps,
-            "further_walks": explored.further.map(|walks| json!({
-                "budget": self.budget_json(Some(walks.budget)),
-                "steps": walks.steps,
-            })),
+            "walk_steps": explored.sampled.walk_steps,
+            "untimed_steps": explored.sampled.untimed_steps,
             "reached_memory_limit": self.memory_limit.is_some(),
             "calls_never_made": explored.calls_never_made,
             "always": explored.always,
@@ -280,7 +261,7 @@ impl Report {
                 "story": found.counterexample.violation.message(),
                 "depth": found.depth,
                 "actions": found.counterexample.actions().len(),
-                "budget": self.budget_json(self.larger_budget_of_violation()),
+                "sampled_by": found.sampled_by.map(|kind| kind.to_string()),
                 "replayable": found.can_be_replayed,
             })),
             "files": self.files,
