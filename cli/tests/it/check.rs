@@ -28,7 +28,7 @@ fn bounds_and_verdict_are_printed_and_the_exit_code_says_the_same() {
     assert_eq!((&json["verdict"], &json["exhausted"]), (&Value::from("inconclusive"), &Value::from(false)));
     let cut = stdout(&synod(&folder, "check raft --scope boot --max-states 100"));
     assert_snapshot!([lines_labelled(&cut, "covered"), lines_labelled(&cut, "?")].join("\n"), @"
-    covered    every path of up to 3 actions
+    covered    every path of up to 5 actions
     ? search incomplete: no violation in the explored states
     ");
     exits(&folder, "check raft --scope boot --engine simulation --max-states 2000", 3);
@@ -94,7 +94,7 @@ fn a_scope_without_calls_names_one_that_has_some() {
     let folder = folder("check-next");
     let output = exits(&folder, "check raft --scope small --budget crashes=0,requests=1", 0);
     let text = stdout(&output);
-    assert_snapshot!(lines_labelled(&text, "bounds"), @"bounds     3 nodes, after 6 steps that are always the same; crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0; 0 clients with 0 calls in all");
+    assert_snapshot!(lines_labelled(&text, "bounds"), @"bounds     3 interchangeable nodes (symmetry), after 6 steps that are always the same; crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0; 0 clients with 0 calls in all");
     assert_snapshot!(lines_labelled(&text, "next"), @"next       synod check raft --scope replication (two calls of a client under one leader)");
     assert_snapshot!(lines_labelled(&stderr(&output), "warning:"), @"warning: --budget crashes=0,requests=1: clients have no calls to make in the scope small; in --scope replication, they have 2");
     let output = synod(&folder, "check raft --scope large --budget requests=2 --max-states 10");

@@ -71,7 +71,7 @@ fn a_kind_without_a_variant_in_the_released_enum_is_injected_and_repeats() {
 #[ignore = "slow"]
 fn a_group_of_raft_whose_twin_breaks_its_safety_fails_the_run() {
     let dir = folder("raft-twins");
-    has(&prints(&dir, "sweep spanner --seeds 14..15 --twins 1", 1), "Election Safety violated");
+    has(&prints(&dir, "sweep spanner --seeds 14..15 --twins 1", 1), "Leader Completeness violated");
     has(&prints(&dir, "run sharded --seed 15 --twins 1 --files none", 1), "Leader Completeness violated");
 }
 

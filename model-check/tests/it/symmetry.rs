@@ -106,7 +106,7 @@ fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     assert_eq!(default.counts.unique, plain.counts.unique);
 }
 
-/// Remembers who has timed out last, and objects only if n3 does so twice in a row.
+/// Remembers who has timed out last, and objects only if n3 follows n2.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Biased(Option<NodeId>);
 
@@ -117,8 +117,8 @@ impl Watch<Voter<DURABLE_VOTES>> for Biased {
     fn watch(&mut self, moment: &Moment<'_, Voter<DURABLE_VOTES>>, _: &mut Seen) -> Result<(), Violation> {
         let Some(Input::Timer(_)) = moment.input else { return Ok(()) };
         let previous = self.0.replace(moment.node);
-        if moment.node == NodeId(3) && previous == self.0 {
-            return Err(Violation::new("Patient", "n3 has timed out again"));
+        if (previous, moment.node) == (Some(NodeId(2)), NodeId(3)) {
+            return Err(Violation::new("Patient", "n3 has followed n2"));
         }
         Ok(())
     }
