@@ -165,14 +165,16 @@ fn untimed_runs_choose_by_their_seeds_and_pin_what_they_chose() {
     let configs = (0..40).map(|seed| Config { nodes: 3, ..Config::new(seed) });
     let failing: Vec<_> =
         configs.filter(|config| (subject.untimed_runs)(config, &mut |_| true).is_some()).collect();
-    assert!((1..40).contains(&failing.len()), "{} of 40 seeds fail", failing.len());
+    let mut different = std::collections::BTreeSet::new();
     for config in failing {
         let found = (subject.shrink_untimed_runs)(&config).expect("the list replays").0.counterexample;
         let replayed = (subject.replay)(&found, Default::default()).expect("it is a list of actions");
         assert_eq!((replayed.violation.as_ref(), replayed.skipped), (Some(&found.violation), None));
         // A request and a message are left with their choices, and perhaps a restart that delays the request.
         assert!(found.nodes <= 3 && found.actions().len() <= 11, "{:#?}", found.actions());
+        different.insert(format!("{:?}", found.actions()));
     }
+    assert!(different.len() > 1, "the seeds must fail in different runs");
 }
 
 #[test]

@@ -19,7 +19,10 @@ fn read_and_write() -> Vec<Vec<abd::Ask>> {
 fn a_search_that_is_cut_off_fails_and_names_a_budget_that_passes() {
     let report = explored::<Abd>("requests=2", read_and_write(), &crate::test("right"), LITTLE);
     assert_snapshot!(report.expect_err("there are half a million states"), @r#"
-    the model check is inconclusive: no violation found; the search is incomplete: exhaustive to depth 9 (5109 states), then random walks (400000 steps). A smaller budget can be searched exhaustively, in 589 states: "requests=1"
+    the model check is inconclusive: no violation found; the search is incomplete
+      exhaustive  every path of up to 10 actions (5,470 states)
+      sampled     nothing
+    A smaller budget can be searched exhaustively, in 491 states: "requests=1".
     Or raise `max_states`, ask for sampling with `look_further`, or accept the depth that was covered with `min_depth`
     "#);
     let all = explored::<Abd>("requests=1", read_and_write(), &crate::test("right"), LITTLE);

@@ -69,7 +69,7 @@ fn a_model_check_respects_the_limit_on_recovering_nodes() {
 #[test]
 fn a_sweep_respects_the_same_limit() {
     assert_eq!(Sweep::of::<Diskless<1>>(test("one-down")).nodes(5).run(0..30), Ok(()));
-    assert_snapshot!(headline(Sweep::of::<Diskless<2>>(test("two-down")).nodes(5).run(0..30)), @"✗ seed 1: One Recovers violated: 2 replicas recover at once");
+    assert_snapshot!(headline(Sweep::of::<Diskless<2>>(test("two-down")).nodes(5).run(0..30)), @"✗ seed 0: One Recovers violated: 2 replicas recover at once");
 }
 
 #[test]

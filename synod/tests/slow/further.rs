@@ -85,7 +85,11 @@ fn check<A: Simulated<Node = Server>>(budget: &str) -> ModelCheck<A> {
 #[test]
 fn a_test_exceeds_its_budget_only_on_request() {
     let within = check::<Tolerant>("timers=1,requests=1").min_depth(4).run().expect("one timer is harmless");
-    assert_snapshot!(within.expect("the search is incomplete"), @"");
+    assert_snapshot!(within.expect("the search is incomplete"), @"
+    cargo test further::a_test_exceeds_its_budget_only_on_request: no violation found; the search is incomplete
+      exhaustive  every path of up to 4 actions (3,143 states)
+      sampled     nothing
+    ");
     assert_says(&check::<Tolerant>("requests=1").run().expect_err("it tests nothing"), &["timers=2"]);
 
     let further = check::<Tolerant>("timers=1,requests=1").look_further().run().expect_err("it panics");
@@ -147,6 +151,6 @@ fn stateright_ends_and_claims_only_the_depth_that_it_has_covered() {
         |budget, steps| check::<Tolerant>(budget).with_stateright().max_states(steps).min_depth(1).run();
     // The violation is three actions deep.
     let report = search("timers=3,requests=1", 30).expect_err("it stops before any answer");
-    assert_says(&report, &["exhaustive to depth 1 (20 states)", "no client was ever answered"]);
+    assert_says(&report, &["every path of up to 1 action (35 states)", "no client was ever answered"]);
     assert_says(&search("timers=3,requests=1", 3_000).expect_err("it panics"), &["3 actions"]);
 }

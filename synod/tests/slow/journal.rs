@@ -161,8 +161,7 @@ fn deliver() -> Action<Journal> {
 }
 
 #[test]
-#[should_panic(expected = "#[event(action")]
-fn a_scripted_cluster_says_how_a_step_may_write_two_records() {
+fn a_scripted_cluster_runs_a_step_that_writes_two_records() {
     let mut cluster = synod::protocol::by_hand::Cluster::<Journal, ()>::with(Vec::new(), 1, |_| Ok(()));
     cluster.call(1, 1, 1, vec![Do::Log, Do::Log]);
 }

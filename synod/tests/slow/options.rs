@@ -75,7 +75,7 @@ fn a_model_check_follows_its_options() {
     let check = |text| ModelCheck::<Three>::new(budget(text));
     assert_eq!(check("requests=1").client([Ask::Put(7)]).run(), Ok(None));
     let incomplete = check("requests=2,timers=1").client([Ask::Put(7), Ask::Put(8)]).max_states(5).run();
-    crate::assert_says(&incomplete.expect_err("it is cut off"), &["exhaustive to depth 1 (5 states)"]);
+    crate::assert_says(&incomplete.expect_err("it is cut off"), &["every path of up to 1 action (5 states)"]);
     assert_snapshot!(headline(check("crashes=1").run()), @"✗ Up violated: n1 is down");
     assert_snapshot!(check("").run().expect("nothing is violated").expect("it has a note"), @"cargo test options::a_model_check_follows_its_options: warning: this check tests almost nothing: no node sends a message when it starts, and the budget has neither `timers` nor `requests`");
     // The start state is the only state of this check.

@@ -111,7 +111,7 @@ fn a_search_depends_only_on_its_seed_and_budget() {
     let settings = [("search.steps", "20000")];
     let searched = tally::<Vr>(0..2, 1, &settings);
     assert_eq!(searched, tally::<Vr>(0..2, 2, &settings));
-    assert_snapshot!(searched.searches().expect("both seeds search"), @"2 seeds searched 43,885 steps and kept 442 states; the last quarter of the budget still found 96, so a larger search.steps reaches more");
+    assert_snapshot!(searched.searches().expect("both seeds search"), @"2 seeds searched 45,909 steps and kept 458 states; the last quarter of the budget still found 91, so a larger search.steps reaches more");
     // The timed runs are those of a sweep without the setting.
     assert_eq!(searched.hashes, tally::<Vr>(0..2, 1, &[]).hashes);
 }
@@ -135,14 +135,14 @@ fn a_search_says_when_it_finds_nothing_new() {
     }
 
     let searched = tally::<Closed>(0..1, 1, &[("search.steps", "20000")]);
-    assert_snapshot!(searched.searches().expect("the seed searches"), @"1 seed searched 20,692 steps and kept 2 states; the last quarter of the budget found 0, so more steps will hardly help");
+    assert_snapshot!(searched.searches().expect("the seed searches"), @"1 seed searched 21,016 steps and kept 2 states; the last quarter of the budget found 0, so more steps will hardly help");
 }
 
 #[test]
 fn a_search_keeps_to_its_memory_limit() {
     let settings = [("nodes", "5"), ("search.steps", "700000"), ("search.memory", "1")];
     let searched = tally::<CasPaxos>(0..1, 1, &settings);
-    assert_snapshot!(searched.searches().expect("the seed searches"), @"1 seed searched 702,992 steps and kept 2,048 states; 1 seed reached the memory limit, which search.memory raises");
+    assert_snapshot!(searched.searches().expect("the seed searches"), @"1 seed searched 702,010 steps and kept 2,048 states; 1 seed reached the memory limit, which search.memory raises");
 }
 
 /// Greets each peer once for each call. It survives neither a restart nor a duplicate.

@@ -12,5 +12,5 @@ fn an_algorithm_without_scopes_is_explored() {
     assert!(explored.found.is_none() && explored.is_conclusive());
     let seen: Vec<_> = explored.sometimes.iter().filter(|about| about.did).map(|about| about.name).collect();
     assert_eq!(seen, ["a call returned"]);
-    assert_eq!(explored.counts.unique, 19_546);
+    assert_eq!(explored.counts.unique, 19_014);
 }

@@ -68,13 +68,13 @@ fn an_undecided_untimed_run_fails_a_sweep() {
     crate::assert_says(&report, &["an untimed run's history got no verdict: it has no times"]);
 }
 
-/// The primary resends a lost copy only at a timeout, so only a larger budget leads to a second answer.
+/// The primary resends a lost copy only at a timeout, so only a sampled run leads to a second answer.
 #[test]
 fn the_runs_that_look_further_need_a_verdict_too() {
     let [n1, n2] = [NodeId(1), NodeId(2)];
     let opening = vec![Opening::Call(0, n1), Opening::Settle, Opening::Call(0, n1), Opening::Lose(n2)];
     let scope = Scope { opening, ..Scope::new("lost", "a copy is lost", 3, 3, Budget::default()) };
-    let check = || ModelCheck::<Unsure>::of_scope(scope.clone()).client([Ask::Get, Ask::Put(7)]);
+    let check = || ModelCheck::<Unsure<true>>::of_scope(scope.clone()).client([Ask::Get, Ask::Put(7)]);
 
     assert_eq!(check().run(), Ok(None));
     crate::assert_says(&check().look_further().run().expect_err("it is undecided"), &["was not checked"]);

@@ -31,14 +31,14 @@ fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
     // With `batch_inputs` at 0, the library hands over its writes and messages after each input.
     let report = sweep_seeds(cluster("vote-not-persisted").nodes([4, 5]).setting("batch_inputs", [0]), 100)
         .unwrap_err();
-    assert_snapshot!(headline(&report), @"✗ seed 2: Election Safety violated: n1 and n4 both lead term 1");
+    assert_snapshot!(headline(&report), @"✗ seed 3: Election Safety violated: n4 and n1 both lead term 1");
     assert!(!report.contains("in a cluster of 3"), "{report}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn only_the_chosen_faults_are_injected() {
-    assert_snapshot!(headline(&failure_report(cluster("acknowledged-before-sync"))), @"✗ seed 5: Agreement violated: up to entry 2, n2 has executed different calls than n5 did");
+    assert_snapshot!(headline(&failure_report(cluster("acknowledged-before-sync"))), @"✗ seed 1: Agreement violated: up to entry 14, n2 has executed different calls than n1 did");
     assert_seeds_pass(cluster("acknowledged-before-sync").faults([Fault::Partition, Fault::Loss]), 20);
     let report = failure_report(cluster("log-not-compared").without_faults([Fault::Pause]));
     assert_snapshot!(headline(&report), @"✗ seed 3: Agreement violated: up to entry 4, n4 has executed different calls than n2 did");
@@ -71,7 +71,7 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
         })
     };
     assert_seeds_pass(with_invariant("none"), 5);
-    assert_snapshot!(headline(&failure_report(with_invariant("log-not-compared"))), @"✗ seed 0: Leader Completeness violated: n2 leads without entry 7 (lab/library/tests/it/classics.rs:[line])");
+    assert_snapshot!(headline(&failure_report(with_invariant("log-not-compared"))), @"✗ seed 0: Leader Completeness violated: n1 leads without entry 1 (lab/library/tests/it/classics.rs:[line])");
 }
 
 #[test]
