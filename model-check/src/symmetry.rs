@@ -89,6 +89,9 @@ impl<N: Node> Group<N> {
     }
 }
 
+/// Takes a step of a server with the given random choices.
+type RunStep<'a, N> = dyn Fn(NodeId, &Server<N>, Option<&Input<N>>, &[u32]) -> StepResult<N> + 'a;
+
 fn digest(value: impl Hash) -> u64 {
     let mut digest = Digest::new(9);
     value.hash(&mut digest);
@@ -143,14 +146,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         digest((least, &state.clients, &state.history, state.budget_left.packed(), violated))
     }
 
-    /// Gives up the symmetry unless each renamed form of this step has the renamed results. `run` takes a step
-    /// with the given random choices.
+    /// Gives up the symmetry unless each renamed form of this step has the renamed results.
     pub(crate) fn test_symmetry(
         &self,
         id: NodeId,
         server: &Server<N>,
         input: Option<&Input<N>>,
-        run: &dyn Fn(NodeId, &Server<N>, Option<&Input<N>>, &[u32]) -> StepResult<N>,
+        run: &RunStep<'_, N>,
     ) {
         let Some(symmetry) = self.symmetry_in_use() else { return };
         // A choice may mean another peer after a renaming, so only all results together can be compared.

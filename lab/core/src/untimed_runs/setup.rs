@@ -35,6 +35,9 @@ use crate::{
 
 pub(super) type ObservedCluster<'a, N> = untimed::UntimedCluster<N, DynObserver<'a, N>>;
 
+/// Drives a cluster, and returns the actions that it took.
+type Driver<'a, N> = dyn Fn(&mut ObservedCluster<'_, N>) -> Vec<Action<N>> + 'a;
+
 /// The observers of a run.
 type Watch<N> = (Box<dyn Invariants<N>>, Executions<N>);
 
@@ -270,7 +273,7 @@ impl<A: Simulated> Setup<A> {
         &self,
         checks: Checks,
         totals: &mut Totals,
-        scheduler: &dyn Fn(&mut ObservedCluster<'_, A::Node>) -> Vec<Action<A::Node>>,
+        scheduler: &Driver<'_, A::Node>,
     ) -> Option<FailingRun<A>> {
         let watch = RefCell::new(self.watch());
         let mut cluster = self.boot(&watch);
