@@ -374,7 +374,9 @@ impl Report {
         let mut lines = counterexample.replayed_headline(subject, *size_before_shrinking);
         // There is a note only if shrinking stopped at a limit.
         lines.extend(effort.note());
-        if kind != RunKind::Timed {
+        if kind == RunKind::Timed {
+            lines.push(format!("  found in {kind}"));
+        } else {
             lines.push(format!("  found in {kind} of this seed, which `run --swarm` does not make"));
         }
 
