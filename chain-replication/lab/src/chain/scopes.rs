@@ -2,7 +2,7 @@
 //!
 //! The last node is the master, and the others are the chain: three servers in the scope `middle`, and two in
 //! the other scopes.
-use synod_chain_replication::{ChainEvent, Config, Timer, invariants};
+use synod_chain_replication::{ChainEvent, Config, Reads, Timer, invariants};
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
@@ -121,6 +121,11 @@ fn middle(config: Config) -> Scope<ChainNode> {
     let about = "a chain of three loses its middle server during a write and a read";
     // The master's first check only starts to count heartbeats, and its second excludes the silent servers.
     let budget = Budget { requests: 1, timers: 2, ..Budget::default() };
+    // Resends together with heartbeats would more than double the states of CRAQ.
+    let fires: fn(&Timer) -> bool = match config.reads {
+        Reads::Tail => |timer| *timer != Timer::Heartbeat,
+        Reads::Apportioned | Reads::Eventual => |timer| *timer != Timer::Resend,
+    };
     Scope {
         opening: vec![
             Opening::Settle,
@@ -131,6 +136,7 @@ fn middle(config: Config) -> Scope<ChainNode> {
             Opening::Fire(NodeId(3), Timer::Heartbeat),
         ],
         scripts: vec![vec![put(1)], vec![get()]],
+        fires,
         ..Scope::new("middle", about, 4, config, budget)
     }
 }

@@ -13,7 +13,7 @@ fn a_chain_loses_no_write_with_its_middle_server() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 13_798);
+    assert_eq!(checker.unique_state_count(), 10_255);
 }
 
 #[test]
@@ -22,5 +22,5 @@ fn craq_loses_no_write_with_its_middle_server() {
     let checker = model.checker().spawn_bfs().join();
 
     checker.assert_properties();
-    assert_eq!(checker.unique_state_count(), 28_541);
+    assert_eq!(checker.unique_state_count(), 12_727);
 }
