@@ -50,13 +50,19 @@ exit = 1
 #[test]
 #[ignore = "slow"]
 fn every_lesson_ends_as_its_answer_says_and_no_generated_part_is_stale() {
-    has(&prints(&own(".."), "learn --check --no-commands", 0), "✓ 08-3-three-phase-partition");
+    let printed = prints(&own(".."), "learn --check", 0);
+
+    has(&printed, "✓ 08-3-three-phase-partition");
+    assert!(!printed.contains("not run"), "{printed}");
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_experiments_at_the_command_line_print_what_their_answers_say() {
-    assert!(!prints(&own(".."), "learn --check", 0).contains("not run"));
+fn the_experiments_at_the_command_line_can_be_left_out() {
+    let printed = prints(&own(".."), "learn 3 --check --no-commands", 0);
+
+    has(&printed, "? 03-1-clock-offset: not run");
+    has(&printed, "✓ 03-2-");
 }
 
 #[test]

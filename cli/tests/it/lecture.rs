@@ -157,7 +157,8 @@ fn the_captions_of_a_lecture_tell_its_idea() {
 fn the_printed_summary_of_each_lecture_shows_its_algorithm() {
     let dir = folder("lecture-stories");
     let summary = |name: &str| -> Vec<String> {
-        let json = report(&dir, &format!("run {name} --lecture --files trace --whole --out {name}"));
+        // An excerpt has every fault too, and the whole timeline of `rpc` would take minutes.
+        let json = report(&dir, &format!("run {name} --lecture --files trace --out {name}"));
         serde_json::from_value(json["story"].clone()).expect("it is a list of lines")
     };
     for (name, expected) in [
