@@ -28,13 +28,8 @@ pub(crate) const STEPS: &[Step] = &[
     Step { name: "clippy", asks: "is clippy silent, for all targets?", run: clippy },
     Step { name: "one-build", asks: "do `cargo run` and `cargo test` share one build?", run: one_build::run },
     Step {
-        name: "starters",
-        asks: "do the starter and the judge of every lab compile?",
-        run: labs::starters,
-    },
-    Step {
         name: "slow",
-        asks: "do the slow tests pass, except those that build a lab? (needs Git and Bash)",
+        asks: "do the slow tests pass, except the weekly ones and those that build a lab? (needs Git and Bash)",
         run: slow,
     },
     Step {
@@ -67,6 +62,12 @@ pub(crate) const STEPS: &[Step] = &[
 
 /// The steps that `--all` adds. Most build Synod a second time, and together they take hours.
 pub(crate) const SCHEDULED_STEPS: &[Step] = &[
+    Step { name: "weekly", asks: "do the slow tests in the modules `weekly` pass?", run: weekly },
+    Step {
+        name: "starters",
+        asks: "do the starter and the judge of every lab compile?",
+        run: labs::starters,
+    },
     Step {
         name: "alone",
         asks: "do `raft` and the smaller programs build without the others' features?",
@@ -200,7 +201,15 @@ fn rules() -> Result<()> {
 }
 
 fn slow() -> Result<()> {
-    slow::run(&labs::TESTS_THAT_BUILD_A_LAB.map(|name| format!("--skip={name}")))
+    let skipped = labs::TESTS_THAT_BUILD_A_LAB.into_iter().chain([WEEKLY_TESTS]);
+    slow::run(&skipped.map(|name| format!("--skip={name}")).collect::<Vec<_>>())
+}
+
+/// The tests with this in their path would make every run of CI too long.
+const WEEKLY_TESTS: &str = "weekly::";
+
+fn weekly() -> Result<()> {
+    slow::run(&[WEEKLY_TESTS.to_owned()])
 }
 
 fn alone() -> Result<()> {
@@ -305,8 +314,7 @@ fn jaeger() -> Result<()> {
 }
 
 fn small_tlc() -> Result<()> {
-    tlc(&["--small"])?;
-    tlc(&["--generated", "20"])
+    tlc(&["--small"])
 }
 
 fn all_tlc() -> Result<()> {

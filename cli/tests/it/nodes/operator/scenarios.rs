@@ -26,14 +26,23 @@ use crate::{stderr, synod};
 macro_rules! table {
     ($($scenario:ident),*) => {$(
         mod $scenario {
-            table!($scenario: raft multipaxos chain craq chain_raft);
+            use super::{running, $scenario};
+
+            table!($scenario: raft multipaxos chain);
+
+            /// These share nearly all their code with the chain, so CI runs them only once a week.
+            mod weekly {
+                use super::{running, $scenario};
+
+                table!($scenario: craq chain_raft);
+            }
         }
     )*};
     ($scenario:ident: $($algorithm:ident)*) => {$(
         #[test]
         #[ignore = "slow"]
         fn $algorithm() {
-            super::$scenario(super::running(stringify!($scenario), stringify!($algorithm)));
+            $scenario(running(stringify!($scenario), stringify!($algorithm)));
         }
     )*};
 }
