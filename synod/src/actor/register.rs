@@ -10,36 +10,33 @@ use synod_lab::{
 
 use super::{ActorNode, Actors, Clients};
 
-/// The messages of a register, with the types that stateright's `RegisterActor` uses.
-pub type Msg<Internal> = RegisterMsg<u64, char, Internal>;
+/// The messages of a register, with the types of stateright's `RegisterActor`. Servers send each other `M`.
+pub type Msg<M> = RegisterMsg<u64, char, M>;
 
 /// Returns clients that put and get letters, and expect a linearizable register that starts with
 /// `char::default()`.
-pub const fn clients<A: Actors<Actor: Actor<Msg = Msg<Internal>>>, Internal>() -> Option<Clients<A>>
+pub const fn clients<A: Actors<Actor: Actor<Msg = Msg<M>>>, M>() -> Option<Clients<A>>
 where
-    Msg<Internal>: Data,
+    Msg<M>: Data,
 {
     Some(Clients { request, answers, promise: || Promise::<ActorNode<A>>::linearizable(operation) })
 }
 
 /// Draws a request with an id that no other call has.
-fn request<Internal>(client: ClientId, nth: u64, draws: &mut Draws) -> Msg<Internal> {
+fn request<M>(client: ClientId, nth: u64, draws: &mut Draws) -> Msg<M> {
     let id = nth * 1_000_000 + u64::from(client.0);
     let letter = char::from(b'A' + draws.below(26) as u8);
     if draws.chance(0.5) { Get(id) } else { Put(id, letter) }
 }
 
-fn answers<Internal>(request: &Msg<Internal>, reply: &Msg<Internal>) -> bool {
+fn answers<M>(request: &Msg<M>, reply: &Msg<M>) -> bool {
     match (request, reply) {
         (Put(asked, _), PutOk(answered)) | (Get(asked), GetOk(answered, _)) => asked == answered,
         _ => false,
     }
 }
 
-fn operation<Internal>(
-    request: &Option<Msg<Internal>>,
-    reply: Option<&Msg<Internal>>,
-) -> (Op, Option<Output>) {
+fn operation<M>(request: &Option<Msg<M>>, reply: Option<&Msg<M>>) -> (Op, Option<Output>) {
     let op = match request {
         Some(Put(_, letter)) => Op::Write(letter.to_string().into()),
         _ => Op::Read,

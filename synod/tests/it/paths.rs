@@ -3,6 +3,8 @@
 #![allow(unused_imports, reason = "the imports are the test")]
 #[cfg(feature = "nodes")]
 use synod::machine::{LogError, Member};
+#[cfg(feature = "stateright")]
+use synod::stateright::actor::Actor;
 use synod::{
     linearizability::{History, HistoryError, Model, Options, Rejection, Return, Violation},
     model_check::{BudgetError, Cluster, Packet, Search},
