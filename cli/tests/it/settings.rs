@@ -75,16 +75,17 @@ proptest! {
         let again = mixed["command"].as_str().and_then(|it| it.strip_prefix("synod ")).expect("a command");
         prop_assert_eq!(&report(&dir, &format!("{again} --files none"))["trace_hash"], &flags["trace_hash"]);
 
-        // A measurement prints no hash. Its rate depends on the number of calls and on the nanosecond at
-        // which the run ends.
+        // A measurement prints no hash. Its number of calls and its median latency, to the nanosecond, stand
+        // in for one.
         let mut others = settings.to_vec();
         let (name, value) = others.remove(varied);
-        let line = format!("measure {algorithm} --seeds 1..2 --over {name}={value} --columns calls_per_s --format csv");
-        let table = stdout(&synod(&dir, &format!("{line} {}", options(&dir, &others, &ways))));
-        let measured = table.lines().nth(1).and_then(|row| row.split(',').nth(1)?.parse::<f64>().ok());
+        let line = format!("measure {algorithm} --seeds 1..2 --over {name}={value} --format csv");
+        let line = format!("{line} --columns calls,p50_ms {}", options(&dir, &others, &ways));
+        let table = stdout(&synod(&dir, &line));
         let number = |value: &Value| value.as_f64().expect("a number");
-        let expected = number(&flags["operations"]["ok"]) / number(&flags["end_ns"]) * 1e9;
-        prop_assert!(measured.is_some_and(|it| (it / expected - 1.0).abs() < 1e-3), "{} is not in\n{}", expected, table);
+        let median_ms = number(&flags["waits"]["half_ns"]) / 1e6;
+        let expected = format!(",{},{median_ms},", flags["operations"]["ok"]);
+        prop_assert!(table.contains(&expected), "{} is not in\n{}", expected, table);
     }
 }
 

@@ -141,8 +141,7 @@ struct RowBuilder {
 
 impl RowBuilder {
     fn add(&mut self, seed: u64, sample: Sample, plan: &Plan) {
-        let Sample { ended: result, waits: latencies_ns, messages, bytes, readings: algorithm_readings } =
-            sample;
+        let Sample { ended: result, waits: latencies_ns, messages, bytes, readings } = sample;
         if let Some(violation) = result.violation {
             self.violated.push((seed, violation));
             if !plan.keeps_violated {
@@ -153,16 +152,14 @@ impl RowBuilder {
         }
 
         let answered_calls = latencies_ns.len();
-        let virtual_seconds = result.end.0 as f64 / 1e9;
         self.readings.sample("calls", answered_calls as f64);
-        self.readings.ratio("calls_per_s", answered_calls as f64, virtual_seconds);
         self.readings.sample("messages", messages as f64);
         if plan.bytes {
             self.readings.sample("bytes", bytes as f64);
         }
         // This adds a column for each kind of anomaly that the algorithm permits, per 1,000 answered calls.
         result.anomalies.report(answered_calls, &mut self.readings);
-        self.readings.add(&algorithm_readings);
+        self.readings.add(&readings);
         self.latencies_ns.extend(latencies_ns);
     }
 

@@ -2,7 +2,9 @@
 use std::cell::RefCell;
 
 use serde_json::Value as Json;
-use synod_protocol::{ClientCall, Effect, Input, Node, Nodes, Observer, Place, Step, Violation};
+use synod_protocol::{
+    ClientCall, Effect, Input, Node, Nodes, Observer, Place, Step, Time, Violation, fault::FaultEvent,
+};
 use synod_simulator::{Config, ConfigError};
 
 use super::node_config_from_json;
@@ -23,7 +25,7 @@ pub struct Sample {
     pub messages: u64,
     /// The length of these messages as JSON; 0 if it was not asked for.
     pub bytes: u64,
-    /// The readings of the algorithm's [`Meter`].
+    /// The readings of the algorithm's [`Meter`], and `calls_per_s`.
     pub readings: Readings,
 }
 
@@ -36,16 +38,25 @@ pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) ->
         invariants: safety_checks::<A>(),
         messages: 0,
         bytes: bytes.then_some(0),
+        main_phase_end: None,
     };
     let properties = Properties::of::<A>(&node);
     let sampler = RefCell::new(sampler);
     let outcome = simulation::<A>(config, node, &sampler)?.run();
-    let Sampler { meter, messages, bytes, .. } = sampler.into_inner();
+    let Sampler { meter, messages, bytes, main_phase_end, .. } = sampler.into_inner();
 
     let mut readings = Readings::default();
     if let Some(mut meter) = meter {
         meter.report(outcome.end, &mut readings);
     }
+
+    // Only the main phase counts for the throughput. The liveness phase cuts off nodes, stops the load and
+    // waits for the last open call, so its length shows the clients' timeout and not the cluster's capacity.
+    let end = main_phase_end.unwrap_or(outcome.end);
+    let answers = outcome.calls.iter().filter_map(|call| call.returned.as_ref());
+    let answered_in_main_phase = answers.filter(|(at, _)| *at <= end).count();
+    readings.ratio("calls_per_s", answered_in_main_phase as f64, end.0 as f64 / 1e9);
+
     let waits = outcome.calls.iter().filter_map(latency_ns).collect();
     // Check the history and liveness. The verdicts per property are dropped, so no reasons for skipped checks
     // are needed.
@@ -65,10 +76,15 @@ struct Sampler<N: Node> {
     invariants: Box<dyn Invariants<N>>,
     messages: u64,
     bytes: Option<u64>,
+    /// `None` until a later phase begins, which it never does in some runs.
+    main_phase_end: Option<Time>,
 }
 
 impl<N: Node> Observer<N> for Sampler<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        if let Some(FaultEvent::Phase(_)) = step.what.fault_event() {
+            self.main_phase_end.get_or_insert(step.at);
+        }
         for effect in step.what.effects() {
             // Messages from a node to itself do not count.
             if let Effect::Send(to, message) = effect

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use insta::assert_snapshot;
 use synod_kv::{Command, Output, Refusal, Value};
 use synod_lab_checks as checks;
-use synod_lab_core::Simulated;
+use synod_lab_core::{Simulated, testing::measure};
 use synod_protocol::{
     Algorithm, Answer, ClientId, Node, NodeId, Observer, Replicated, StateMachine, by_hand::Cluster,
 };
@@ -37,6 +37,15 @@ fn the_scopes_of_sharded_are_as_pinned() {
 #[test]
 fn the_smallest_scope_of_sharded_holds() {
     checks::smallest_scope_holds::<Sharded>(include_str!("../../../scopes/sharded.toml"));
+}
+
+/// The liveness phase cuts off leaders, and then waits for the clients whose calls they hold. That wait must
+/// not count against the store.
+#[test]
+fn the_liveness_phase_does_not_lower_the_measured_throughput() {
+    let busy = ["nodes=9", "operations=50", "client.think=0ms..1ms", "load.changes=0"];
+    let rates = measure::<Sharded>("liveness.operations=0,10", 0..2, &busy).column("calls_per_s");
+    assert_eq!(rates[0], rates[1]);
 }
 
 /// Three groups of three servers, led by n1, n4 and n7. Shard 0 is in g1. A snapshot is always due, if a test
