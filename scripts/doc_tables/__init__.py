@@ -1,4 +1,4 @@
-"""The parts of `scripts/tables`."""
+"""The parts of `scripts/tables`, some of which `scripts/figures` shares."""
 
 import re
 from pathlib import Path

@@ -2,6 +2,7 @@
 
 import os
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -19,16 +20,21 @@ class Place:
     end: int
 
 
-def places(root: Path) -> dict[str, Place]:
-    """Returns the place of every table. All pages are searched, so that no marker promises a table that nothing writes."""
-    found: dict[str, Place] = {}
+def pages(root: Path) -> Iterator[str]:
+    """Yields the Markdown pages, except those of the course, whose blocks `synod learn --write` fills."""
     for folder, folders, names in os.walk(root):
         folders[:] = sorted(it for it in folders if it not in ("target", "synod-out", "node_modules") and it[0] != ".")
         for name in sorted(it for it in names if it.endswith(".md")):
             page = Path(folder, name).relative_to(root).as_posix()
-            # `synod learn --write` fills the blocks of the course.
             if not page.startswith("docs/course/"):
-                found |= places_in(page, read(root, page))
+                yield page
+
+
+def places(root: Path) -> dict[str, Place]:
+    """Returns the place of every table. All pages are searched, so that no marker promises a table that nothing writes."""
+    found: dict[str, Place] = {}
+    for page in pages(root):
+        found |= places_in(page, read(root, page))
     for name, page in PAGES.items():
         if name not in found:
             raise Refused(page, 1, f"the lines <!-- generated: {name} --> and {END} are missing")

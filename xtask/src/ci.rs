@@ -100,6 +100,11 @@ pub(crate) const SCHEDULED_STEPS: &[Step] = &[
         run: determinism::with_release,
     },
     Step {
+        name: "figures",
+        asks: "do the manual's tables have the figures that their commands give? (needs Python and Bash)",
+        run: figures,
+    },
+    Step {
         name: "other-systems",
         asks: "do all targets type-check for Windows and macOS? (needs Python)",
         run: other_systems,
@@ -285,6 +290,12 @@ fn any_language() -> Result<()> {
         ensure!(has_tool.is_ok(), Missing("python3 or go; install them, or use --skip any-language"));
     }
     run_checked(script("any-language").arg("--synod").arg(built_for_tests("synod")?))
+}
+
+/// The commands simulate millions of calls, which would take a debug build too long.
+fn figures() -> Result<()> {
+    run_checked(&mut cargo("build --quiet --locked --release --package synod-cli"))?;
+    run_checked(script("figures").args(["--check", "--synod"]).arg(target()?.join("release/synod")))
 }
 
 fn other_systems() -> Result<()> {

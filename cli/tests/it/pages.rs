@@ -1,5 +1,5 @@
-//! Runs the commands on the pages of the “Start” part of `docs/SUMMARY.md`, and compares their output with
-//! the pages.
+//! Runs the commands on the pages of the “Start” part of `docs/SUMMARY.md` and on `docs/measure.md`, and
+//! compares their output with the pages.
 //!
 //! A `console` block is run, and must show real output. `…` stands for any lines if it is alone on its line,
 //! and otherwise for any text within the line, such as a wall-clock time. A command that cannot run in a test
@@ -18,8 +18,8 @@ fn the_first_pages_show_what_their_commands_print() {
     let summary = read("docs/SUMMARY.md");
     let start = summary.split("\n# ").find(|part| part.starts_with("Start\n")).expect("a part Start");
     let chapters = start.split("](").skip(1).filter_map(|rest| rest.split(')').next());
-    let pages: Vec<_> = chapters.map(|page| format!("docs/{page}")).collect();
-    assert!(pages.len() > 1, "there is nothing to run");
+    let pages: Vec<_> = chapters.chain(["measure.md"]).map(|page| format!("docs/{page}")).collect();
+    assert!(pages.len() > 2, "there is nothing to run");
     let mistakes = |page: &str| mistakes(&folder("page"), page);
     let check = |page: &String| mistakes(&read(page)).into_iter().map(|it| format!("{page}: {it}")).collect();
     let all = pages.iter().map(check).collect::<Vec<Vec<_>>>().concat();
