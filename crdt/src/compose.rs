@@ -59,6 +59,9 @@ macro_rules! dot_store {
             fn join(&mut self, seen: &$crate::CausalContext, other: &Self, seen_by_other: &$crate::CausalContext) {
                 $($crate::DotStore::join(&mut self.$field, seen, &other.$field, seen_by_other);)+
             }
+            fn dot_count(&self) -> usize {
+                0 $(+ $crate::DotStore::dot_count(&self.$field))+
+            }
             fn is_empty(&self) -> bool {
                 $($crate::DotStore::is_empty(&self.$field))&&+
             }

@@ -147,6 +147,13 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
     }
 
     fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext) {
+        // Without data and without a context, the other side neither adds nor removes. The delta of a struct
+        // is like that in all fields but one. Such a join also builds the indexes of a loaded map.
+        let changes_nothing = other.is_empty() && seen_by_other.runs().next().is_none();
+        if changes_nothing && (!self.index.is_empty() || self.dot_count() <= MAX_UNINDEXED_DOTS) {
+            return;
+        }
+
         // Only these stores can change: those of the other side's keys, and those with dots that the other
         // side has seen.
         let known = self.known_to(seen, seen_by_other);
@@ -177,6 +184,10 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
 
         self.build_index();
         self.compact();
+    }
+
+    fn dot_count(&self) -> usize {
+        self.stores.iter().flatten().map(S::dot_count).sum()
     }
 
     fn is_empty(&self) -> bool {
@@ -260,7 +271,7 @@ impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
     }
 
     fn build_index(&mut self) {
-        if self.index.is_empty() && self.len() > 1 && self.dots().len() > MAX_UNINDEXED_DOTS {
+        if self.index.is_empty() && self.len() > 1 && self.dot_count() > MAX_UNINDEXED_DOTS {
             let stores =
                 (0..).zip(&self.stores).filter_map(|(position, store)| Some((position, store.as_ref()?)));
             let dots =

@@ -40,6 +40,11 @@ pub trait DotStore: Clone + Default + Eq {
     /// join.
     fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext);
 
+    /// Returns the number of dots.
+    fn dot_count(&self) -> usize {
+        self.dots().len()
+    }
+
     /// Returns whether the store holds no dot.
     fn is_empty(&self) -> bool {
         self.dots().is_empty()
@@ -102,6 +107,9 @@ impl DotStore for DotSet {
     fn is_empty(&self) -> bool {
         self.0.len() == 0
     }
+    fn dot_count(&self) -> usize {
+        self.0.len()
+    }
     fn has(&self, dot: Dot) -> bool {
         self.0.get(dot).is_some()
     }
@@ -148,6 +156,9 @@ impl<V: Clone + PartialEq> DotStore for DotFun<V> {
     }
     fn is_empty(&self) -> bool {
         self.0.len() == 0
+    }
+    fn dot_count(&self) -> usize {
+        self.0.len()
     }
     fn has(&self, dot: Dot) -> bool {
         self.0.get(dot).is_some()

@@ -12,7 +12,7 @@
 //!
 //! `intervals.rs` is the anti-entropy of Almeida, Shoker, Baquero, *Delta State Replicated Data Types*, 2018;
 //! whole states are the case in which no deltas are kept. `operations.rs` delivers updates in causal order.
-use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
+use alloc::{collections::BTreeMap, format, string::String, sync::Arc, vec::Vec};
 use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -141,6 +141,10 @@ impl<T: Lattice> Known<T> {
     }
 }
 
+/// One update, with a version vector of those that come before it. The log and all messages share its delta,
+/// because an update may be resent many times.
+pub type Update<T> = CausalMessage<Arc<T>>;
+
 /// The durable state of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound(deserialize = "T: Serialize + Deserialize<'de>"))]
@@ -151,7 +155,7 @@ pub struct Persistent<T> {
     pub version: u64,
     /// Updates that some member may lack, in the order in which they were delivered: each after its causes.
     /// Only with [`Replication::Op`].
-    pub log: Vec<CausalMessage<T>>,
+    pub log: Vec<Update<T>>,
     /// The latest change that each client has made at this replica, so that a retry counts once.
     #[serde(default)]
     pub calls: BTreeMap<ClientId, Call>,
@@ -173,7 +177,7 @@ pub enum Record<T> {
     /// Something new was joined.
     Joined(Known<T>),
     /// These updates were delivered, in this order.
-    Delivered(Vec<CausalMessage<T>>),
+    Delivered(Vec<Update<T>>),
     /// All members have these updates, so the log can drop them.
     Forgotten(VersionVector),
     /// The next record has the update of this call.
@@ -215,7 +219,7 @@ pub enum CrdtMessage<T> {
         /// The sender's [version](Persistent::version) at the end of the interval.
         up_to: u64,
         /// The join of the interval's deltas, or the whole state.
-        part: Known<T>,
+        part: Arc<Known<T>>,
     },
     /// The interval up to this version was joined.
     ///
@@ -227,8 +231,8 @@ pub enum CrdtMessage<T> {
         /// Echoes the version of the interval.
         up_to: u64,
     },
-    /// Updates, each with a version vector of those that come before it.
-    Updates(#[serde(deserialize_with = "crate::strict::deserialize_each_strictly")] Vec<CausalMessage<T>>),
+    /// Updates that the receiver may lack.
+    Updates(#[serde(deserialize_with = "crate::strict::deserialize_each_strictly")] Vec<Update<T>>),
     /// The sender has these updates. This acknowledgement is cumulative, and belongs to no particular
     /// request. It is sent after the updates are durable, so a delayed copy is still valid as long as no disk
     /// is lost.
@@ -356,7 +360,7 @@ impl<T: Document> Replica<T> {
             Exchange::Operations(operations) => {
                 // This fails if the update's dot is already in use: another replica has the same ID, or this
                 // one has lost its state.
-                let update = operations.buffer.send(own, delta)?;
+                let update = operations.buffer.send(own, Arc::new(delta))?;
                 self.disk.write(called, out);
                 out.note(CrdtEvent::Changed { update: dot.counter });
                 self.deliver_own(&update, out);
@@ -391,13 +395,13 @@ impl<T: Document> Replica<T> {
 
     /// Returns whether some member may lack an update that is here.
     pub fn owes(&self) -> bool {
-        let others = self.others();
+        let mut others = self.config.members.iter().filter(|member| **member != self.id);
         match &self.exchange {
             Exchange::Intervals(intervals) => {
-                others.iter().any(|member| intervals.acknowledged(*member) < self.disk.version)
+                others.any(|member| intervals.acknowledged(*member) < self.disk.version)
             }
             // The log keeps an update until every member has acknowledged it.
-            Exchange::Operations(_) => !others.is_empty() && !self.disk.log.is_empty(),
+            Exchange::Operations(_) => others.next().is_some() && !self.disk.log.is_empty(),
         }
     }
 }

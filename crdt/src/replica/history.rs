@@ -132,7 +132,7 @@ impl<T: Document> History<T> {
     fn record_update(&mut self, id: NodeId, counter: u64, record: &Record<T>) {
         let delta = match record {
             Record::Joined(part) => Some(&part.document),
-            Record::Delivered(updates) => updates.first().map(|update| &update.body),
+            Record::Delivered(updates) => updates.first().map(|update| &*update.body),
             Record::Forgotten(_) | Record::Called(..) => None,
         };
         let updates = self

@@ -11,26 +11,76 @@
 //! 1. A replica keeps only the [new part](Document::news_in) of an interval. Otherwise each update would
 //!    travel back and forth inside later intervals for as long as changes continue.
 //! 2. A member that has not acknowledged a whole state is only probed with empty intervals until it replies.
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+use core::{
+    fmt::{self, Debug},
+    hash::{Hash, Hasher},
+};
 
 use synod_protocol::{Effects, NodeId};
 use synod_vector_clock::{Dot, VersionVector};
 
 use super::{CrdtEvent, CrdtMessage, Document, Exchange, Known, Record, Replica, Replication};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Intervals<T> {
     /// The delta that was joined to each version, without gaps up to the present one.
     deltas: BTreeMap<u64, Known<T>>,
     acknowledged: BTreeMap<NodeId, u64>,
     /// The members that were sent the whole state instead of deltas, and have not answered since.
     silent: BTreeSet<NodeId>,
+    sent: SentIntervals<T>,
+}
+
+/// Equal states print the same.
+impl<T: Debug> Debug for Intervals<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Intervals { deltas, acknowledged, silent, sent: _ } = self;
+        f.debug_struct("Intervals")
+            .field("deltas", deltas)
+            .field("acknowledged", acknowledged)
+            .field("silent", silent)
+            .finish()
+    }
+}
+
+/// The intervals that may be sent again, by the version at which they begin, each with the version at which it
+/// ends. They follow from the deltas, so they do not tell two states apart.
+#[derive(Clone, Default)]
+struct SentIntervals<T>(BTreeMap<u64, (u64, Arc<Known<T>>)>);
+
+impl<T> PartialEq for SentIntervals<T> {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl<T> Eq for SentIntervals<T> {}
+
+impl<T> Hash for SentIntervals<T> {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
 impl<T> Intervals<T> {
     /// Returns the version that this member is known to have.
     pub(super) fn acknowledged(&self, member: NodeId) -> u64 {
         self.acknowledged.get(&member).copied().unwrap_or(0)
+    }
+}
+
+impl<T: Document> Intervals<T> {
+    /// Returns the join of all deltas from `since` on. Members that lag alike, or do not answer, get the same
+    /// interval, so each delta is joined into it only once.
+    fn interval(&mut self, since: u64) -> Arc<Known<T>> {
+        let (up_to, interval) = self.sent.0.entry(since).or_insert_with(|| (since, Arc::default()));
+        for (version, delta) in self.deltas.range(*up_to..) {
+            Arc::make_mut(interval).join(delta);
+            *up_to = version + 1;
+        }
+        interval.clone()
     }
 }
 
@@ -63,8 +113,8 @@ impl<T: Document> Replica<T> {
         let version = self.disk.version;
         let Exchange::Intervals(intervals) = &mut self.exchange else { return };
 
-        // Many members have acknowledged the same version, and get the same interval.
-        let mut joined: BTreeMap<u64, Known<T>> = BTreeMap::new();
+        let mut whole_state = None;
+        let mut beginnings = BTreeSet::new();
         for member in others {
             let since = intervals.acknowledged(member);
             if since >= version {
@@ -73,24 +123,19 @@ impl<T: Document> Replica<T> {
 
             let (up_to, part) = if intervals.deltas.contains_key(&since) {
                 // All deltas since the member's version are still kept, so it gets their join.
-                let interval = joined.entry(since).or_insert_with(|| {
-                    let mut interval = Known::default();
-                    for (_, delta) in intervals.deltas.range(since..) {
-                        interval.join(delta);
-                    }
-                    interval
-                });
-                (version, interval.clone())
+                beginnings.insert(since);
+                (version, intervals.interval(since))
             } else if self.config.replication == Replication::State || intervals.silent.insert(member) {
                 // The deltas are not kept, so the whole state is sent. In delta mode, that happens once until
                 // the member answers.
-                (version, self.disk.known.clone())
+                (version, whole_state.get_or_insert_with(|| Arc::new(self.disk.known.clone())).clone())
             } else {
                 // The member has not answered the whole state, so it gets only an empty interval (rule 2).
-                (since, Known::default())
+                (since, Arc::default())
             };
             out.send(member, CrdtMessage::Interval { up_to, part });
         }
+        intervals.sent.0.retain(|since, _| beginnings.contains(since));
     }
 
     /// Joins the new part, and acknowledges the interval in any case.

@@ -10,6 +10,7 @@
 use alloc::{
     collections::{BTreeMap, btree_map::Entry},
     format,
+    sync::Arc,
     vec::Vec,
 };
 use core::iter;
@@ -17,7 +18,7 @@ use core::iter;
 use synod_protocol::{Effects, NodeId};
 use synod_vector_clock::{CausalBuffer, CausalMessage, Dot, StabilityTracker, VersionVector};
 
-use super::{Config, CrdtEvent, CrdtMessage, Document, Exchange, Record, Replica, process};
+use super::{Config, CrdtEvent, CrdtMessage, Document, Exchange, Record, Replica, Update, process};
 use crate::Lattice;
 
 /// The maximum number of updates that an exchange resends to a member.
@@ -32,7 +33,7 @@ const EXCHANGES_UNTIL_LOST: u8 = 4;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Operations<T> {
-    pub(super) buffer: CausalBuffer<T>,
+    pub(super) buffer: CausalBuffer<Arc<T>>,
     members: StabilityTracker,
     /// For each member with a backlog, the batch whose acknowledgement releases the next one. There is only
     /// one, so that repeated acknowledgements do not multiply the batches.
@@ -75,14 +76,14 @@ impl<T: Document> Operations<T> {
 
 impl<T: Document> Replica<T> {
     /// Persists a local update, and sends it to the other members.
-    pub(super) fn deliver_own(&mut self, update: &CausalMessage<T>, out: &mut Effects<Self>) {
+    pub(super) fn deliver_own(&mut self, update: &Update<T>, out: &mut Effects<Self>) {
         self.disk.write(Record::Delivered([update.clone()].into()), out);
         for member in self.others() {
             out.send(member, CrdtMessage::Updates([update.clone()].into()));
         }
     }
 
-    pub(super) fn on_updates(&mut self, from: NodeId, updates: &[CausalMessage<T>], out: &mut Effects<Self>) {
+    pub(super) fn on_updates(&mut self, from: NodeId, updates: &[Update<T>], out: &mut Effects<Self>) {
         let Exchange::Operations(operations) = &mut self.exchange else { return };
         let mut delivered = Vec::new();
         for update in updates {

@@ -3,7 +3,7 @@
 //!
 //! `UPDATE_DIALOGUES=1 cargo test -p synod-crdt` regenerates the files: read the difference before you commit
 //! it.
-use std::marker::PhantomData;
+use std::{marker::PhantomData, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -137,7 +137,7 @@ impl<R: Letters> Words for Typing<R> {
             };
             format!("{letter} is {}, {position}", name(id))
         };
-        let written = |update: &CausalMessage<Text<R>>| {
+        let written = |update: &CausalMessage<Arc<Text<R>>>| {
             let written = serde_json::to_value(&update.body).expect("it can be written");
             let elements: Vec<(Json, Json)> = serde_json::from_value(written).expect("names and elements");
             elements.iter().map(letter).collect::<Vec<_>>().join("; ")

@@ -1,4 +1,6 @@
 //! Tests of state-based, delta-based and operation-based replication under loss, reordering and crashes.
+use std::sync::Arc;
+
 use insta::assert_snapshot;
 use proptest::{prelude::*, sample::Index};
 use synod_crdt::{
@@ -219,13 +221,13 @@ fn any_input() -> impl Strategy<Value = Whatever<CrdtMessage<Board>, Request<Cha
     let update = (process(), updates(), document.clone()).prop_map(|(from, clock, body)| CausalMessage {
         from,
         clock,
-        body,
+        body: Arc::new(body),
     });
 
     let message = prop_oneof![
         (number(), updates(), document).prop_map(|(up_to, updates, document)| CrdtMessage::Interval {
             up_to,
-            part: Known { updates, document }
+            part: Arc::new(Known { updates, document })
         }),
         number().prop_map(|up_to| CrdtMessage::Joined { up_to }),
         prop::collection::vec(update, 0..4).prop_map(CrdtMessage::Updates),
@@ -329,7 +331,7 @@ fn deliver_without_cause(updates: &[(u64, u64)]) {
     let document = Board::default().carry_out(ProcessId(2), &Change::Vote(1)).expect("the first change");
     let updates =
         VersionVector::of(updates.iter().map(|(by, last)| (ProcessId(*by), *last))).expect("sparse");
-    servers.hand(2, 3, CrdtMessage::Interval { up_to: 2, part: Known { updates, document } });
+    servers.hand(2, 3, CrdtMessage::Interval { up_to: 2, part: Arc::new(Known { updates, document }) });
 }
 
 #[test]

@@ -161,8 +161,8 @@ fn a_replica_refuses_a_new_field_of_its_document() {
     let mut views = GCounter::default();
     for is_accepted in [true, false] {
         let (updates, document) = (VersionVector::new(), json!({"views": views}));
-        let update = CausalMessage { from: ANNA, clock: updates.clone(), body: document.clone() };
-        let interval = CrdtMessage::Interval { up_to: 1, part: Known { updates, document } };
+        let update = CausalMessage { from: ANNA, clock: updates.clone(), body: document.clone().into() };
+        let interval = CrdtMessage::Interval { up_to: 1, part: Known { updates, document }.into() };
         for message in [interval, CrdtMessage::Updates(vec![update])] {
             assert_eq!(read_as::<CrdtMessage<OldPost>>(&message).is_ok(), is_accepted, "{message:?}");
         }

@@ -227,9 +227,9 @@ proptest! {
     fn messages_and_records_survive_each_format(value in select(values()), number: u64) {
         let updates = VersionVector::of([(ProcessId(number), number)])?;
         let part = Known { updates: updates.clone(), document: value.clone() };
-        let log = vec![CausalMessage { from: ANNA, clock: updates.clone(), body: value.clone() }];
+        let log = vec![CausalMessage { from: ANNA, clock: updates.clone(), body: value.clone().into() }];
         let messages = [
-            CrdtMessage::Interval { up_to: number, part: part.clone() },
+            CrdtMessage::Interval { up_to: number, part: part.clone().into() },
             CrdtMessage::Joined { up_to: number },
             CrdtMessage::Updates(log.clone()),
             CrdtMessage::Has(updates.clone()),

@@ -64,7 +64,7 @@ impl Conforms for Crdt {
                     };
                     change_action(change, delta)
                 }
-                Effect::Send(to, CrdtMessage::Interval { up_to, part }) if *part == Known::default() => {
+                Effect::Send(to, CrdtMessage::Interval { up_to, part }) if **part == Known::default() => {
                     json!({ "action": "Probe", "to": to.to_string(), "upTo": up_to })
                 }
                 Effect::Send(to, CrdtMessage::Interval { part, .. }) => {
