@@ -124,6 +124,12 @@ impl Members {
         Members { disks: Disks::default(), ..self.clone() }
     }
 
+    pub(crate) fn equal_but_for_disks(&self, other: &Members) -> bool {
+        let Members { voters, outgoing, learners, calls, addresses, disks: _ } = self;
+        (voters, outgoing, learners, calls, addresses)
+            == (&other.voters, &other.outgoing, &other.learners, &other.calls, &other.addresses)
+    }
+
     /// Returns whether these members follow the `previous` ones by an admission, and not by a step of a
     /// change. `None` stands for the first members.
     pub(crate) fn is_admission(&self, previous: Option<&Members>) -> bool {

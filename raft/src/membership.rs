@@ -49,8 +49,9 @@ impl<S: StateMachine> Server<S> {
         if self.members.disks().is_empty() {
             return (self.members != self.first_members).then(|| self.members.clone());
         }
-        let members = Arc::new(self.members.without_disks());
-        (members != self.first_members).then_some(members)
+        // Every step has a view, so the members are copied only if they have changed.
+        let has_changed = !self.members.equal_but_for_disks(&self.first_members);
+        has_changed.then(|| Arc::new(self.members.without_disks()))
     }
 
     /// Returns whether this server may campaign. Voters may, and so may a removed server until its removal is

@@ -98,6 +98,7 @@ impl Settings {
     }
 
     /// Returns whether the node is a member or a spare.
+    #[inline]
     pub fn knows(&self, node: NodeId) -> bool {
         self.members.contains(&node) || self.spares.contains(&node)
     }

@@ -92,6 +92,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         Ok(simulation)
     }
 
+    /// The vtable is compiled with this function. Inlined, it would give each calling crate a copy of all
+    /// typed code, at that crate's optimisation level.
+    #[inline(never)]
     pub(crate) fn engine(&mut self) -> &mut Engine<'_> {
         &mut self.state
     }

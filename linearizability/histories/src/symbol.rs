@@ -37,12 +37,14 @@ pub struct Interner {
 
 impl Interner {
     pub(crate) fn symbol(&mut self, value: &Value) -> Symbol {
-        if let Some(known) = self.known(value) {
-            return known;
+        if let Value::Number(number @ 0..0x8000_0000) = value {
+            return Symbol(*number as u32);
         }
-        let position = u32::try_from(self.table.len()).expect("fewer than 2^31 distinct values");
-        self.table.push(value.clone());
-        self.index.insert(value.clone(), position);
+        // A text may be long, so it is hashed only once.
+        let position = *self.index.entry(value.clone()).or_insert_with(|| {
+            self.table.push(value.clone());
+            u32::try_from(self.table.len() - 1).expect("fewer than 2^31 distinct values")
+        });
         Symbol(Symbol::TABLE + position)
     }
 

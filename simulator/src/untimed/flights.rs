@@ -4,7 +4,7 @@
 //! its node, after the disk records before it are durable. An early send leaves at once. An `Address` names a
 //! packet in flight by its link, its kind, and either its content's digest or its age: how many such packets
 //! are newer.
-use std::hash::Hash;
+use std::{collections::VecDeque, hash::Hash};
 
 use synod_protocol::{Answer, Caller, Input, Node, NodeId, PacketId, Place};
 
@@ -30,7 +30,14 @@ pub(super) struct FlightIndex {
     links: Links<Vec<Flight>>,
     /// The ticket of the flight that is added next.
     pub(super) next_ticket: u64,
+    /// The links of the latest tickets, the oldest first. They spare `since` a scan of all links.
+    recent_links: VecDeque<Link>,
+    in_flight: usize,
+    /// The next ticket when nothing was last in flight. No flight has a lower one.
+    first_ticket: u64,
 }
+
+const RECENT_LINKS: usize = 64;
 
 /// The sender and the receiver.
 pub(super) type Link = (Place, Place);
@@ -152,6 +159,12 @@ impl FlightIndex {
         let ticket = self.next_ticket;
         self.next_ticket += 1;
         self.links.get_or_default(link).push(Flight { ticket, ..flight });
+        self.in_flight += 1;
+
+        if self.recent_links.len() == RECENT_LINKS {
+            self.recent_links.pop_front();
+        }
+        self.recent_links.push_back(link);
         ticket
     }
 
@@ -194,11 +207,25 @@ impl FlightIndex {
 
     /// Returns the flights of the selected links from this ticket on, in the order of their sending.
     pub(super) fn since(&self, ticket: u64, is_selected: &dyn Fn(Link) -> bool) -> Vec<Address> {
-        // Schedules ask after every step, and many steps send nothing.
-        if ticket >= self.next_ticket {
-            return Vec::new();
-        }
+        let ticket = ticket.max(self.first_ticket);
+        let count = self.next_ticket.saturating_sub(ticket) as usize;
+        let Some(start) = self.recent_links.len().checked_sub(count) else {
+            return self.since_by_scan(ticket, is_selected);
+        };
 
+        let mut addresses = Vec::with_capacity(count);
+        for (ticket, &link) in (ticket..).zip(self.recent_links.range(start..)) {
+            let flights = self.on(link);
+            if let Ok(index) = flights.binary_search_by_key(&ticket, |flight| flight.ticket)
+                && is_selected(link)
+            {
+                addresses.push(flights[index].address(link));
+            }
+        }
+        addresses
+    }
+
+    fn since_by_scan(&self, ticket: u64, is_selected: &dyn Fn(Link) -> bool) -> Vec<Address> {
         let mut all = Vec::new();
         for (link, flights) in
             self.links.iter().filter(|(link, flights)| !flights.is_empty() && is_selected(*link))
@@ -235,6 +262,48 @@ impl FlightIndex {
     fn take(&mut self, link: Link, ticket: u64) -> Option<Flight> {
         let flights = self.links.get_mut(link)?;
         let index = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
+
+        self.in_flight -= 1;
+        if self.in_flight == 0 {
+            self.first_ticket = self.next_ticket;
+        }
         Some(flights.remove(index))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Draws, Site};
+
+    #[test]
+    fn the_recent_links_give_the_same_flights_as_a_scan() {
+        let mut draws = Draws::new(1, Site::Swarm, 0, 0);
+        let mut index = FlightIndex::default();
+        let mut flying = Vec::new();
+        for step in 0..1_000 {
+            // The network fills and drains in turns.
+            if flying.is_empty() || draws.chance(if step % 400 < 150 { 0.8 } else { 0.2 }) {
+                let link = (Place::Network, Place::Node(NodeId(draws.below(3) as u32)));
+                let flight = Flight {
+                    ticket: 0,
+                    kind: "",
+                    digest: step,
+                    packet: None,
+                    is_early: false,
+                    disk: 0,
+                    content_index: 0,
+                };
+                flying.push((link, index.add(link, flight)));
+            } else {
+                let (link, ticket) = flying.swap_remove(draws.below(flying.len() as u64) as usize);
+                index.take(link, ticket);
+            }
+
+            let is_selected = |(_, to): Link| to != Place::Node(NodeId(0));
+            for ticket in [0, index.next_ticket.saturating_sub(draws.below(80))] {
+                assert_eq!(index.since(ticket, &is_selected), index.since_by_scan(ticket, &is_selected));
+            }
+        }
     }
 }

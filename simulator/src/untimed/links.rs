@@ -43,6 +43,7 @@ impl<V: Default> Links<V> {
         self.entries.iter()
     }
 
+    #[inline]
     fn search(&self, link: Link) -> Result<usize, usize> {
         let index = usize::from(self.hints[hint_of(link)]);
         if self.entries.get(index).is_some_and(|(other, _)| *other == link) {

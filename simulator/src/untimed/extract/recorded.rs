@@ -11,6 +11,8 @@ use super::ActionExtractor;
 #[derive(Deserialize)]
 #[serde(bound = "")]
 pub struct RecordedStep<N: Node> {
+    /// The number of the step in its run.
+    pub number: u64,
     /// The node or client at which the step happened.
     place: Place,
     what: Recorded<N>,
@@ -39,7 +41,7 @@ enum Recorded<N: Node> {
 
 impl<N: Node> ActionExtractor<N> {
     /// Passes a recorded step to the same handler that a step of a live run would reach.
-    pub fn read(&mut self, RecordedStep { place, what }: RecordedStep<N>) {
+    pub fn read(&mut self, RecordedStep { place, what, .. }: RecordedStep<N>) {
         let mut records_written = 0;
         match (what, place) {
             (Recorded::Booted { effects }, Place::Node(id)) => {
