@@ -84,14 +84,8 @@ const SPEC_DEPENDENCIES: [&str; 2] = ["synod-tla", "tempfile"];
 
 /// The crates in which a sweep spends its time, besides the project's own. Optimising all crates would take
 /// 50 % longer.
-const HOT: [&str; 6] = [
-    "synod-kv",
-    "synod-linearizability-core",
-    "synod-model-check",
-    "synod-protocol",
-    "synod-simulator",
-    "synod-teaching-pointer",
-];
+const HOT: [&str; 5] =
+    ["synod-kv", "synod-model-check", "synod-protocol", "synod-simulator", "synod-teaching-pointer"];
 
 /// The place of a project: alone, or among others.
 #[derive(Clone, Copy, Debug)]
@@ -122,6 +116,8 @@ pub(crate) struct Needs {
     pub(crate) excluded: Vec<String>,
     /// Lines for `[profile.dev.package]`.
     pub(crate) profiles: String,
+    /// Whether a student writes a whole node. Only such a judge checks histories for long.
+    pub(crate) has_whole_node: bool,
     pub(crate) dependencies: Vec<Dependency>,
 }
 
@@ -130,6 +126,7 @@ impl Needs {
         self.members.extend(other.members);
         self.excluded.extend(other.excluded);
         self.profiles += &other.profiles;
+        self.has_whole_node |= other.has_whole_node;
         self.dependencies.extend(other.dependencies);
     }
 
@@ -141,8 +138,16 @@ impl Needs {
     /// Returns the tables of the workspace's root manifest.
     pub(crate) fn workspace(&self, library: Option<&Library>) -> String {
         // Cargo warns of a profile for a package that the workspace does not have.
-        let hot = HOT.iter().filter(|name| library.is_none_or(|library| library.has_package(name)));
-        let mut hot: String = hot.map(|name| format!("{name}.opt-level = 1\n")).collect();
+        let checker = self.has_whole_node.then_some("synod-linearizability-core");
+        let hot = HOT
+            .into_iter()
+            .chain(checker)
+            .filter(|name| library.is_none_or(|library| library.has_package(name)));
+        let mut hot: String = hot
+            .map(|name| {
+                format!("{name} = {{ opt-level = 1, codegen-units = 1, debug-assertions = false }}\n")
+            })
+            .collect();
         if library.is_some_and(|library| library.has_package("synod-tla")) {
             // The standard library's checks would slow the TLA+ evaluator down.
             hot += "synod-tla.debug-assertions = false\n";
@@ -274,7 +279,16 @@ pub(crate) fn manifests(
     for name in given.iter().map(Given::package).chain(["judge".into()]) {
         profiles += &format!("{}.opt-level = 1\n", named(&name));
     }
-    Ok((files, Needs { members, excluded: Vec::new(), profiles, dependencies: needed }))
+    Ok((
+        files,
+        Needs {
+            members,
+            excluded: Vec::new(),
+            profiles,
+            has_whole_node: lab.whole_node,
+            dependencies: needed,
+        },
+    ))
 }
 
 /// Returns the files with which a workspace builds as the grader's does: they name the checkout's compiler

@@ -26,6 +26,7 @@ pub(crate) fn run() -> Result<()> {
         fs::rename(&written, &moved).context("cannot move the project")?;
         fs::copy(root().join("Cargo.lock"), moved.join("Cargo.lock")).context("cannot copy Cargo.lock")?;
         let mut check = cargo(&format!("check --all-targets --features {features} --target-dir"));
+        check.env("CARGO_BUILD_BUILD_DIR", folder.join("target"));
         run_checked(check.arg(folder.join("target")).current_dir(&moved))?;
     }
     Ok(())

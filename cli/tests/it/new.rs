@@ -44,6 +44,57 @@ fn a_project_is_written_under_its_own_name() {
 
 #[test]
 #[ignore = "slow"]
+fn two_projects_of_one_name_share_a_build_folder_and_no_result() {
+    let dir = folder("new-twice");
+    let names = ["first", "second"];
+    for name in names {
+        exits(&dir, &format!("new {name}/mine --git https://example.org/synod.git"), 0);
+        // Without its dependencies, the project builds in a second.
+        let project = dir.join(name).join("mine");
+        write_file(
+            &project,
+            "Cargo.toml",
+            "[package]\nname = 'mine'\nautolib = false\nedition = '2024'\n[workspace]\n",
+        );
+        write_file(&project, "src/main.rs", format!("fn main() {{ print!({name:?}) }}"));
+    }
+
+    for name in names {
+        let mut cargo = Program::new(env!("CARGO"));
+        cargo.args(["run", "--offline"]).current_dir(dir.join(name).join("mine"));
+        cargo.env("CARGO_BUILD_BUILD_DIR", dir.join("shared")).env("CARGO_TARGET_DIR", "target");
+        assert_eq!(stdout(&cargo.output()), name);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_edited_copy_of_synod_stays_out_of_the_shared_build() {
+    let dir = folder("new-edited");
+    exits(&dir, "new mine --copy", 0);
+    let project = dir.join("mine");
+    has(&cargo_tree(&project, "--invert=synod-unedited --depth=1"), "synod-simulator ");
+    let check = |build: &str| {
+        let line = "check --offline --manifest-path synod/unedited/Cargo.toml";
+        let mut cargo = Program::new(env!("CARGO"));
+        cargo.args(line.split(' ')).current_dir(&project);
+        stderr(
+            &cargo.env("CARGO_BUILD_BUILD_DIR", dir.join(build)).env("CARGO_TARGET_DIR", "target").output(),
+        )
+    };
+
+    let file = "synod/simulator/src/lib.rs";
+    let text = read_file(&project, file);
+    write_file(&project, file, &text.replace('\n', "\r\n"));
+    has(&check("shared"), "Finished");
+    write_file(&project, file, &format!("{text}// An edit.\n"));
+    has(&check("shared"), "synod/simulator/src/lib.rs was edited");
+    fs::remove_file(project.join(".cargo/config.toml")).expect("it was written");
+    has(&check("alone"), "Finished");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_moved_project_has_the_crates_of_all_its_features_within_itself() {
     let dir = folder("new-moved");
     for (flag, has_raft) in [("", false), ("--library", false), ("--algorithms", true)] {

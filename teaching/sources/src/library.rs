@@ -96,6 +96,34 @@ impl Library {
         Ok(Library(files))
     }
 
+    /// Adds the crate `unedited`, which keeps an edited copy out of a shared build folder. An edit does not
+    /// change a crate's version, and so breaks the first rule.
+    #[must_use]
+    pub fn refusing_edits(mut self) -> Library {
+        let mut digests = String::new();
+        for (path, bytes) in &mut self.0 {
+            if path.ends_with("/Cargo.toml") {
+                let root = "../".repeat(path.matches('/').count());
+                bytes.extend(format!("\n[dependencies.synod-unedited]\npath = \"{root}unedited\"\n").bytes());
+            }
+            digests += &format!("{} {path}\n", digest(bytes));
+        }
+
+        let version = format!("0.0.0+{}", digest(digests.as_bytes()));
+        let manifest = format!(
+            "[package]\nname = \"synod-unedited\"\nversion = \"{version}\"\nedition = \"2024\"\n\n[workspace]\n"
+        );
+        for (path, text) in [
+            ("Cargo.toml", manifest.as_str()),
+            ("build.rs", include_str!("unedited.rs.in")),
+            ("digests.txt", &digests),
+            ("src/lib.rs", "#![no_std]\n"),
+        ] {
+            self.0.insert(format!("unedited/{path}"), text.into());
+        }
+        self
+    }
+
     /// Says whether the copy has the file with this path in the checkout.
     pub fn has(&self, path: &str) -> bool {
         self.0.contains_key(path)
@@ -135,6 +163,15 @@ impl Library {
         }
         Ok(())
     }
+}
+
+/// Computes the same digest as `unedited.rs.in`.
+fn digest(bytes: &[u8]) -> String {
+    let mut digest = FnvHasher::default();
+    for part in bytes.split(|byte| *byte == b'\r') {
+        digest.write(part);
+    }
+    format!("{:016x}", digest.finish())
 }
 
 /// Reads a crate's folder without the crates within it. Links are followed, because their targets may not be

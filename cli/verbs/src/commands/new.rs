@@ -1,6 +1,8 @@
 //! `synod new`: writes a small project that runs, with an algorithm or a library to replace.
 use std::{
-    fs, io,
+    fs,
+    hash::{BuildHasher, RandomState},
+    io,
     path::{Path, PathBuf},
 };
 
@@ -73,6 +75,7 @@ pub(crate) struct NewArgs {
 /// files.
 const FILES: &Files = &[
     ("Cargo.toml", include_str!("../../template/manifest.toml")),
+    (".cargo/config.toml", include_str!("../../template/config.toml")),
     (".gitignore", include_str!("../../template/gitignore")),
     ("src/lib.rs", include_str!("../../template/src/lib.rs")),
     ("src/main.rs", include_str!("../../template/src/main.rs")),
@@ -89,6 +92,7 @@ const FILES: &Files = &[
 /// adapter.
 const LIBRARY_FILES: &Files = &[
     ("Cargo.toml", include_str!("../../template-library/manifest.toml")),
+    (".cargo/config.toml", include_str!("../../template/config.toml")),
     (".gitignore", include_str!("../../template/gitignore")),
     ("src/lib.rs", include_str!("../../template-library/src/lib.rs")),
     ("src/main.rs", include_str!("../../template-library/src/main.rs")),
@@ -153,7 +157,7 @@ Next:  cd {0}
        cargo test
        cargo add YOUR-LIBRARY                                         Synod's docs/your-library.md goes on from here
 
-The first build takes some minutes.",
+The first build takes some minutes; later projects share it.",
             shell_quote(&folder.display().to_string())
         );
         return Ok(Exit::Holds);
@@ -170,7 +174,8 @@ Next:  cd {0}
        cargo run --features program -- check {name}
        cargo run --features program,synod/nodes -- cluster {name}     as real processes
 
-The first build takes some minutes, and so does the first with each feature. `synod spec spec/Register.tla` checks the spec alone at once.",
+The first build takes some minutes, and so does the first with each feature; later projects share them.
+`synod spec spec/Register.tla` checks the spec alone at once.",
         shell_quote(&folder.display().to_string())
     );
     Ok(Exit::Holds)
@@ -210,7 +215,7 @@ fn write(files: &Files, folder: &Path, name: &str, dependency: &Dependency) -> i
         for (file, _) in files {
             let _ = fs::remove_file(folder.join(file));
         }
-        for made in ["spec", "src", "tests"] {
+        for made in [".cargo", "spec", "src", "tests"] {
             let _ = fs::remove_dir(folder.join(made));
         }
     })
@@ -218,9 +223,11 @@ fn write(files: &Files, folder: &Path, name: &str, dependency: &Dependency) -> i
 
 /// Returns a file of the template with the names of this project.
 fn instantiate(text: &str, name: &str, dependency: &Dependency) -> String {
+    let drawn = 1_000 + RandomState::new().hash_one(name) % 2_000_000_000;
     let lines = text.lines().map(|line| if line.starts_with("synod = ") { &dependency.line } else { line });
     let text: String = lines.flat_map(|line| [line, "\n"]).collect();
     text.replace("name = \"register\"", &format!("name = \"{name}\""))
+        .replace("codegen-units = DRAWN", &format!("codegen-units = {drawn}"))
         .replace("package.register]", &format!("package.{name}]"))
         .replace(EXCLUDE, if dependency.copy.is_some() { EXCLUDE } else { "" })
         .replace("-- run register`", &format!("-- run {name}`"))

@@ -81,7 +81,7 @@ impl Dependency {
         features.retain(|feature| {
             args.algorithms || !["algorithms", "raft", "paxos", "chain"].contains(&&**feature)
         });
-        let copy = Library::of(&workspace, &[synod.with_features(features)])?;
+        let copy = Library::of(&workspace, &[synod.with_features(features)])?.refusing_edits();
         let note = format!(
             "{}: a copy of Synod's library; commit it with the project. With --git URL, a project needs none",
             shell_quote(&args.folder.join(COPY).display().to_string())
