@@ -135,3 +135,18 @@ fn a_run_under_open_loop_load_draws_its_counts_in_the_terminal_and_in_the_film()
     let page = read_file(&dir, "film.html");
     has_all(&page, &["<template id=\"chart\" data-leads=\"true\"><svg", "data-seconds=\"6\""]);
 }
+
+#[test]
+#[cfg(unix)]
+fn a_scenario_from_a_pipe_applies_to_every_value() {
+    let dir = folder("measure-pipe");
+    let scenario = "[config]\nnodes = 3\noperations = 7\nsafety = \"2s\"\n";
+    write_file(&dir, "short.toml", scenario);
+    let line = "measure raft --over clients=1,2 --seeds 1 --scenario";
+
+    let (pipe, mut writer) = std::io::pipe().expect("the system has pipes");
+    std::io::Write::write_all(&mut writer, scenario.as_bytes()).expect("the pipe has room");
+    drop(writer);
+    let piped = crate::program(&dir, &format!("{line} /dev/stdin")).stdin(pipe).output();
+    assert_eq!(stdout(&piped), prints(&dir, &format!("{line} short.toml"), 0));
+}

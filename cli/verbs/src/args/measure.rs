@@ -24,7 +24,7 @@ Examples:
   # Count the calls and answers in each second
   synod measure raft --over time --set client.rate=100 --faults crash
 
-Columns: calls (answered, per run), calls_per_s (per virtual second), p50_ms and p99_ms (latency), messages \
+Columns: calls (answered, per run), calls_per_s (per virtual second of the main phase), p50_ms and p99_ms (latency), messages \
 (between nodes, per run), bytes (only with --columns), the algorithm's own, and violated (runs).
 
 With --over time: offered, attempts, answers and the algorithm's own (per second), and faults (a share of \

@@ -48,7 +48,12 @@ pub(crate) fn measure(args: &MeasureArgs) -> Result<Exit, Failure> {
         ))
     })?;
     let values = &args.over.values;
-    let options = values.iter().map(|value| Options::new(&run_args_for_value(args, value), args.seeds.from));
+    // A pipe can be read only once.
+    let scenario =
+        args.scenario.as_ref().map(|file| super::read_scenario(args.algorithm, file)).transpose()?;
+    let options = values.iter().map(|value| {
+        Options::with_scenario(&run_args_for_value(args, value), args.seeds.from, scenario.clone())
+    });
     let options: Vec<Options> = options.collect::<Result<_, _>>()?;
     let options_of = |value: &str, seed| {
         options[values.iter().position(|known| known == value).unwrap_or(0)].with_seed(seed)

@@ -40,14 +40,21 @@ pub(crate) struct Options {
 
 impl Options {
     pub(crate) fn new(args: &RunArgs, seed: u64) -> Result<Options, Failure> {
+        let scenario = args.scenario.as_ref().map(|file| read_scenario(args.algorithm, file)).transpose()?;
+        Options::with_scenario(args, seed, scenario)
+    }
+
+    /// Takes the scenario that `--scenario` names, for a caller that has read it.
+    pub(crate) fn with_scenario(
+        args: &RunArgs,
+        seed: u64,
+        scenario: Option<Scenario>,
+    ) -> Result<Options, Failure> {
         let entry = args.algorithm;
         let lecture = args.lecture.then(|| entry.lecture()).transpose().map_err(|error| {
             Failure::usage(anyhow!("--lecture: `Simulated::LECTURE` of {}: {error}", entry.name()))
         })?;
-        let scenario = match &args.scenario {
-            Some(file) => Some((file.clone(), read_scenario(entry, file)?)),
-            None => None,
-        };
+        let scenario = args.scenario.clone().zip(scenario);
 
         let values = [
             args.nodes.map(|nodes| nodes.to_string()),
