@@ -199,7 +199,7 @@ fn boot(node: u32, view: &RawValue) -> Vec<u8> {
     json!({ "number": 0, "at": 0, "place": Place::Node(NodeId(node)), "what": what }).to_string().into_bytes()
 }
 
-pub(crate) fn read(mut input: impl BufRead, find: FindInterpreter) -> Result<Film, TraceFileError> {
+pub(crate) fn read(input: &mut dyn BufRead, find: FindInterpreter) -> Result<Film, TraceFileError> {
     let mut reading = Reading::new(find);
     let mut text = Vec::new();
     loop {

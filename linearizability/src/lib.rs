@@ -54,9 +54,11 @@ pub use synod_linearizability_core::{
 #[doc(hidden)]
 pub use synod_linearizability_histories::{Columns, KeyColumns, Suspicion, outcomes};
 pub use synod_linearizability_histories::{
-    DataType, Format, History, HistoryBuilder, HistoryError, Legend, LegendError, Op, Operation, Output,
-    ReadOptions, Recording, Return, UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
+    DataType, History, HistoryBuilder, HistoryError, Legend, LegendError, Op, Operation, Output, Return,
+    UnknownDataType, Value, Verdict, Violation, Why,
 };
+#[cfg(feature = "read")]
+pub use synod_linearizability_histories::{Format, ReadOptions, Recording, UnknownFormat};
 pub use synod_linearizability_isolation::{Consistency, check_consistency, consistency, transactions};
 
 /// The README's example compiles and holds.

@@ -25,19 +25,27 @@ use serde::{Serialize, Serializer};
 /// # Errors
 /// The writer fails.
 pub fn write(mut out: impl Write, spans: &Spans) -> io::Result<()> {
+    write_file(&mut out, spans)
+}
+
+/// A generic function would be compiled in the caller's crate, which may not be optimised.
+fn write_file(out: &mut dyn Write, spans: &Spans) -> io::Result<()> {
     out.write_all(b"{\"data\":[\n")?;
+    let mut line = Vec::new();
     for (number, trace) in spans.traces.iter().enumerate() {
         if number > 0 {
             out.write_all(b",\n")?;
         }
-        write_trace(&mut out, spans, trace)?;
+        line.clear();
+        write_trace(&mut line, spans, trace)?;
+        out.write_all(&line)?;
     }
     out.write_all(b"\n]}\n")?;
     out.flush()
 }
 
 /// Writes each trace on a line of its own, so that people can look into the file.
-fn write_trace(out: &mut impl Write, run: &Spans, trace: &Trace) -> io::Result<()> {
+fn write_trace(out: &mut Vec<u8>, run: &Spans, trace: &Trace) -> io::Result<()> {
     write!(out, "{{\"traceID\":\"{}\",\"spans\":[", trace.id)?;
     for (number, span) in trace.spans.iter().enumerate() {
         if number > 0 {

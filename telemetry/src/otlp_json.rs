@@ -23,6 +23,11 @@ const LINE_BYTES: usize = 512 << 10;
 /// # Errors
 /// The writer fails.
 pub fn write(mut out: impl Write, spans: &Spans) -> io::Result<()> {
+    write_file(&mut out, spans)
+}
+
+/// A generic function would be compiled in the caller's crate, which may not be optimised.
+fn write_file(out: &mut dyn Write, spans: &Spans) -> io::Result<()> {
     let mut line = Vec::with_capacity(LINE_BYTES + (LINE_BYTES >> 3));
     for (service, its_spans) in spans.services.iter().zip(resource::by_service(spans)) {
         for (trace, span) in its_spans {
@@ -33,10 +38,10 @@ pub fn write(mut out: impl Write, spans: &Spans) -> io::Result<()> {
             }
             serde_json::to_writer(&mut line, &OtlpSpan::new(trace, span))?;
             if line.len() > LINE_BYTES {
-                end_line(&mut line, &mut out)?;
+                end_line(&mut line, out)?;
             }
         }
-        end_line(&mut line, &mut out)?;
+        end_line(&mut line, out)?;
     }
     out.flush()
 }
@@ -49,7 +54,7 @@ fn begin_line(line: &mut Vec<u8>, spans: &Spans, service: &str) -> io::Result<()
     line.write_all(b",\"spans\":[")
 }
 
-fn end_line(line: &mut Vec<u8>, out: &mut impl Write) -> io::Result<()> {
+fn end_line(line: &mut Vec<u8>, out: &mut dyn Write) -> io::Result<()> {
     if !line.is_empty() {
         line.write_all(b"]}]}]}\n")?;
         out.write_all(line)?;

@@ -210,6 +210,7 @@ const FAULT_EVENT: &str = r#","fault_event":"#;
 /// # Errors
 /// Fails if a value of the algorithm has no JSON form.
 #[doc(hidden)]
+#[inline(never)]
 pub fn append_step<N: Node>(out: &mut Vec<u8>, step: &Step<'_, N>) -> serde_json::Result<()> {
     serde_json::to_writer(&mut *out, step)?;
     end_line(out, step.what.fault_event())
@@ -257,7 +258,9 @@ impl<W: Write> Writer<W> {
 
     /// Writes a step.
     pub fn step<N: Node>(&mut self, step: &Step<'_, N>) -> Result<(), TraceFileError> {
-        self.line_with(step, step.what.fault_event())
+        self.line.clear();
+        let encoded = append_step(&mut self.line, step);
+        self.write_line(encoded)
     }
 
     /// Records that the file omits the next `steps` steps of the run.
@@ -297,18 +300,14 @@ impl<W: Write> Writer<W> {
     }
 
     fn line(&mut self, value: &impl Serialize) -> Result<(), TraceFileError> {
-        self.line_with(value, None)
+        self.line.clear();
+        let encoded = serde_json::to_writer(&mut self.line, value);
+        self.line.push(b'\n');
+        self.write_line(encoded)
     }
 
-    fn line_with(
-        &mut self,
-        value: &impl Serialize,
-        event: Option<&FaultEvent>,
-    ) -> Result<(), TraceFileError> {
-        self.line.clear();
-        serde_json::to_writer(&mut self.line, value)
-            .and_then(|()| end_line(&mut self.line, event))
-            .map_err(|error| TraceFileError::Write(error.into()))?;
+    fn write_line(&mut self, encoded: serde_json::Result<()>) -> Result<(), TraceFileError> {
+        encoded.map_err(|error| TraceFileError::Write(error.into()))?;
         self.written += self.line.len() as u64;
         self.out.write_all(&self.line).map_err(TraceFileError::Write)
     }
@@ -412,30 +411,50 @@ pub struct Values<R> {
     is_at_gap: bool,
 }
 
+type ParseStep<T> = fn(&[u8]) -> serde_json::Result<(u64, T)>;
+
 impl<R: BufRead> Values<R> {
-    fn read(&mut self) -> Result<Option<Value>, TraceFileError> {
-        let Some(line) = self.lines.next()? else { return Ok(None) };
-        let parsed = serde_json::from_slice::<Value>(line);
-        let line = self.lines.number;
-        let step = parsed.map_err(|why| {
-            if why.is_eof() && self.lines.is_cut_off() {
-                TraceFileError::CutOff { line }
-            } else {
-                TraceFileError::BadStep { line, why }
-            }
-        })?;
-        if let Some(steps) = step.get("left_out").and_then(Value::as_u64) {
-            let from = self.expected;
-            self.expected = from.saturating_add(steps);
-            self.is_at_gap = true;
-            return Err(TraceFileError::LeftOut { line, from, steps });
+    /// Returns the next step as `parse` reads it from its line, which is faster than going through a `Value`.
+    /// `parse` also returns the step's number.
+    #[doc(hidden)]
+    pub fn next_as<T>(&mut self, parse: ParseStep<T>) -> Option<Result<T, TraceFileError>> {
+        if self.done {
+            return None;
         }
-        let found: u64 = self.typed(step.get("number").cloned().unwrap_or_default())?;
+        let step = self.read(parse).transpose();
+        self.done = !matches!(step, Some(Ok(_)));
+        step
+    }
+
+    fn read<T>(&mut self, parse: ParseStep<T>) -> Result<Option<T>, TraceFileError> {
+        let Some(text) = self.lines.next()? else { return Ok(None) };
+        // Gaps are few, so a line is parsed as a step first.
+        let (found, step) = parse(text).map_err(|why| self.explain(why))?;
         if found != self.expected {
-            return Err(TraceFileError::Gap { line, found, expected: self.expected });
+            return Err(TraceFileError::Gap { line: self.lines.number, found, expected: self.expected });
         }
         self.expected = found.saturating_add(1);
         Ok(Some(step))
+    }
+
+    /// Says what the last line is, since it is no step.
+    fn explain(&mut self, why: serde_json::Error) -> TraceFileError {
+        let line = self.lines.number;
+        let json = match serde_json::from_slice::<Value>(&self.lines.line) {
+            Ok(json) => json,
+            Err(why) if why.is_eof() && self.lines.is_cut_off() => return TraceFileError::CutOff { line },
+            Err(why) => return TraceFileError::BadStep { line, why },
+        };
+        let Some(steps) = json["left_out"].as_u64() else {
+            // A line without a number is no step at all, which says more than the name of some missing field.
+            let why = u64::deserialize(&json["number"]).err().unwrap_or(why);
+            return TraceFileError::BadStep { line, why };
+        };
+
+        let from = self.expected;
+        self.expected = from.saturating_add(steps);
+        self.is_at_gap = true;
+        TraceFileError::LeftOut { line, from, steps }
     }
 
     /// Resumes after the gap that [`TraceFileError::LeftOut`] reported. Has no effect after any other error.
@@ -449,10 +468,7 @@ impl<R: BufRead> Values<R> {
     }
 
     /// Deserializes a value from the line that was read last.
-    ///
-    /// # Errors
-    /// The value does not match this version's format.
-    pub fn typed<T: DeserializeOwned>(&self, value: Value) -> Result<T, TraceFileError> {
+    fn typed<T: DeserializeOwned>(&self, value: Value) -> Result<T, TraceFileError> {
         serde_json::from_value(value).map_err(|why| TraceFileError::BadStep { line: self.lines.number, why })
     }
 }
@@ -461,12 +477,10 @@ impl<R: BufRead> Iterator for Values<R> {
     type Item = Result<Value, TraceFileError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.done {
-            return None;
-        }
-        let step = self.read().transpose();
-        self.done = !matches!(step, Some(Ok(_)));
-        step
+        self.next_as(|text| {
+            let step: Value = serde_json::from_slice(text)?;
+            Ok((u64::deserialize(&step["number"])?, step))
+        })
     }
 }
 

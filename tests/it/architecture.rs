@@ -251,6 +251,12 @@ const RULES: &[Rule] = &[
         "it also runs in a browser, so it has no socket",
     ),
     rule("cli-debugger-server", &[PARTS, "cli-debugger"], &["tiny_http"], "each lab's project builds it"),
+    rule(
+        "cli-logs",
+        &["lab-core"],
+        ANY,
+        "it is optimised, and would reuse the unoptimised code of the subcommands",
+    ),
     rule("cli-lessons", &[PARTS, "lab-core", "cli-debugger"], ANY, "it takes the algorithms at run time"),
     rule(
         "cli-course",
@@ -260,7 +266,7 @@ const RULES: &[Rule] = &[
     ),
     rule(
         "cli-verbs",
-        &[PARTS, "lab-core", "cli-debugger", "cli-debugger-server", "cli-lessons", "cli-course"],
+        &[PARTS, "lab-core", "cli-debugger", "cli-debugger-server", "cli-lessons", "cli-course", "cli-logs"],
         ANY,
         "the subcommands take the list of algorithms at run time, so they compile beside the lab crates",
     ),

@@ -37,6 +37,7 @@ pub const PAXOS_COMMIT: Entry =
 #[used]
 static HOT: &[fn()] = &[
     hot::explored::<Commit<TwoPhase>>,
+    hot::recorded::<Commit<TwoPhase>>,
     hot::explored::<Commit<ThreePhase>>,
     hot::explored::<Commit<PaxosCommit>>,
 ];

@@ -36,4 +36,4 @@ pub const CRAQ: Entry = Entry {
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]
-static HOT: &[fn()] = &[hot::explored::<Chain>, hot::explored::<Craq>];
+static HOT: &[fn()] = &[hot::explored::<Chain>, hot::recorded::<Chain>, hot::explored::<Craq>];

@@ -243,7 +243,8 @@ fn assert_roles_match_after_gaps(excerpts: &str, whole: &str) {
 /// A trace that lacks steps gives the same order of two steps as the whole trace, or says that it cannot know
 /// the order.
 fn assert_causal_order_matches(dir: &Path, excerpts: &[u8], whole: &[u8]) {
-    let read = |trace| Causality::read(Reader::new(trace).expect("a header")).expect("steps");
+    let read =
+        |mut trace: &[u8]| Causality::read(Reader::new(&mut trace as _).expect("a header")).expect("steps");
     let part = read(excerpts);
     let all = read(whole);
     let numbers: Vec<usize> = part.events().iter().map(|event| event.number).collect();

@@ -2,9 +2,9 @@
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::{SHORT, exits, folder, has, json_of, stdout, synod, usage_errors, write_file};
+use crate::{SHORT, exits, folder, has, json_of, stderr, stdout, synod, usage_errors, write_file};
 
 /// Returns what the program says of these two steps, as JSON.
 fn order(dir: &std::path::Path, a: usize, b: usize) -> Value {
@@ -89,7 +89,7 @@ fn bad_input_is_refused() {
     $ trace none.jsonl --before 0 0
     error: the trace has no steps
     $ trace other.jsonl
-    error: other.jsonl: line 2 of the trace is not a step of this algorithm (unknown variant `flown`, expected one of `booted`, `handled`, `sent`, `dropped`, `duplicated`, `synced`, `crashed`, `ended`, `wiped`, `called`, `returned`, `gave_up`, `fault`, `chose`); was it recorded by another version? Record the run again
+    error: other.jsonl: line 2 of the trace is not a step of this algorithm (unknown variant `flown`, expected one of `booted`, `handled`, `sent`, `dropped`, `duplicated`, `synced`, `crashed`, `ended`, `wiped`, `called`, `returned`, `gave_up`, `fault`, `chose` at line 1 column 53); was it recorded by another version? Record the run again
     $ trace cut.jsonl
     error: cut.jsonl: line 2, the last one of the trace, is cut off: the run was ended while it was recorded. Record it again, or delete that line to keep the steps before it
     $ trace one.jsonl --before 0
@@ -104,6 +104,35 @@ fn bad_input_is_refused() {
     ");
     // An algorithm that this program does not know.
     assert!(stdout(&synod(&dir, "trace one.jsonl")).contains("n1       boots"));
+}
+
+#[test]
+fn a_log_for_shiviz_omits_late_clients_and_keeps_the_order_that_they_impose() {
+    let dir = folder("trace-clients");
+    let caller = |client: u32| json!({ "client": client, "number": 1, "via": 1 });
+    let mut steps = Vec::new();
+    for client in 1..=22 {
+        steps.push((json!({ "client": client }), json!({ "gave_up": { "caller": caller(client) } })));
+    }
+    // The last client gets an answer from n1, and then calls n2.
+    let (n1, n2, last) = (json!({ "node": 1 }), json!({ "node": 2 }), json!({ "client": 22 }));
+    steps.push((n1, json!({ "sent": { "packet": 0, "to": last, "cause": 0, "effect": 0 } })));
+    steps.push((last.clone(), json!({ "returned": { "packet": 0, "caller": caller(22), "answer": 0 } })));
+    steps.push((last, json!({ "called": { "packet": 1, "caller": caller(22), "request": 0 } })));
+    steps.push((n2, json!({ "handled": { "packet": 1, "input": {}, "effects": [] } })));
+
+    let mut trace =
+        r#"{"schema":"synod.trace/1","algorithm":"raft","seed":7,"nodes":2,"config":{}}"#.to_owned();
+    for (number, (place, what)) in steps.into_iter().enumerate() {
+        trace += &format!("\n{}", json!({ "number": number, "at": 0, "place": place, "what": what }));
+    }
+    write_file(&dir, "trace.jsonl", &trace);
+
+    let output = exits(&dir, "trace trace.jsonl --to shiviz", 0);
+    let log = stdout(&output);
+    assert!(log.contains("c20 {") && !log.contains("c21"), "{log}");
+    assert_eq!(log.lines().last(), Some(r#"n2 {"n1":1,"n2":1}"#));
+    has(&stderr(&output), "omits the steps of 2 more");
 }
 
 /// The list shows elections, lost messages and client requests.

@@ -26,7 +26,7 @@ use crate::{algorithms, exit::Exit, failure::Failure};
 
 /// The largest trace, in bytes, that a timeline shows in full: some hundred thousand steps. A longer run is
 /// excerpted, unless the user asks for all steps.
-const MAX_TRACE_BYTES: usize = 40_000_000;
+pub(crate) const MAX_TRACE_BYTES: usize = 40_000_000;
 
 /// This many bytes of a trace are compared with a new run. `synod run` writes a shorter trace in full.
 const COMPARED_BYTES: usize = 4_100_000;
@@ -46,7 +46,12 @@ pub(crate) fn of_run(
     let header = Header::new(entry.name(), config.seed, config.nodes, settings)
         .with_node_config(node.clone())
         .with_liars(&config.liars.plan);
-    let limit = Limit { bytes: MAX_TRACE_BYTES, steps: run.counts.steps, moments: run.story.moments() };
+    let limit = Limit {
+        bytes: MAX_TRACE_BYTES,
+        measured_bytes: run.trace_bytes,
+        steps: run.counts.steps,
+        moments: run.story.moments(),
+    };
     let mut film_builder = FilmBuilder::interpreted(entry.subject.interpreter);
     let wanted = RecordOptions {
         trace: Some(&mut film_builder),
@@ -90,8 +95,8 @@ fn with_verdict(film: Film, trace: impl BufRead) -> Film {
     let run = algorithms::find(&header.algorithm).and_then(|entry| {
         (entry.subject.parse_node_settings)(&header.node_config).ok()?;
         let config = serde_json::from_value::<Config>(header.config.clone()).ok()?;
-        // The run needs neither a verbose summary nor progress reports.
-        let run = (entry.run)(&config, &header.node_config, false, &mut |_| {}).ok()?;
+        // The run needs no verbose summary, no length of its trace, and no progress reports.
+        let run = (entry.run)(&config, &header.node_config, false, 0, &mut |_| {}).ok()?;
         let replayable = replayable(&config, &header.node_config);
         let is_the_same = film.last_step().map(|step| step + 1) == Some(run.counts.steps)
             && begins_alike(&entry.subject, &replayable, trace);
@@ -111,10 +116,15 @@ fn begins_alike(subject: &Subject, run: &Counterexample, trace: impl BufRead) ->
     // The replay stops when the buffer is full.
     (subject.play)(run, &Default::default(), &mut rest);
     let written = COMPARED_BYTES - rest.len();
-    let lines = buffer[..written].split_inclusive(|byte| *byte == b'\n');
-    let steps: Vec<&[u8]> = lines.skip(1).filter(|line| line.ends_with(b"\n")).collect();
+    let text = String::from_utf8_lossy(&buffer[..written]);
+    let lines = text.split_inclusive('\n').skip(1).filter(|line| line.ends_with('\n'));
+    let steps: Vec<&[u8]> = lines.map(str::as_bytes).collect();
     let parsed = |line: &[u8]| serde_json::from_slice::<Json>(line).ok();
-    for line in trace.split(b'\n').skip(1).map_while(Result::ok) {
+    for (index, line) in trace.split(b'\n').skip(1).map_while(Result::ok).enumerate() {
+        // Up to the first gap, equal lines are at the same index, and need no parsing.
+        if steps.get(index).is_some_and(|ours| ours.trim_ascii() == line.trim_ascii()) {
+            continue;
+        }
         let Some(step) = parsed(&line) else { continue };
         match step["number"].as_u64().map(|number| steps.get(number as usize)) {
             // This step lies beyond the replayed part.

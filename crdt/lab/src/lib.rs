@@ -20,4 +20,4 @@ pub const CRDT: Entry = Entry {
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]
-static HOT: &[fn()] = &[hot::explored::<Crdt>];
+static HOT: &[fn()] = &[hot::explored::<Crdt>, hot::recorded::<Crdt>];

@@ -8,6 +8,7 @@
 use std::{
     cmp::Ordering,
     collections::{BTreeMap, VecDeque},
+    fmt::Write as _,
     io::{self, BufRead, Write},
 };
 
@@ -90,14 +91,15 @@ struct PathToEnd {
 impl Causality {
     /// # Errors
     /// Fails if the trace cannot be read, or contains impossible steps.
-    pub fn read(trace: Reader<impl BufRead>) -> Result<Causality, TraceFileError> {
+    pub fn read(trace: Reader<&mut dyn BufRead>) -> Result<Causality, TraceFileError> {
         let mut values = trace.values();
         let mut builder = EventBuilder::default();
-        while let Some(step) = values.next() {
+        let parse = |line: &[u8]| serde_json::from_slice(line).map(|step: UntypedStep| (step.number, step));
+        while let Some(step) = values.next_as(parse) {
             match step {
                 // The reader reports omitted steps as an error, and can resume after them.
                 Err(TraceFileError::LeftOut { .. }) => values.pass_gap(),
-                step => builder.add(values.typed(step?)?),
+                step => builder.add(step?),
             }
         }
         Ok(Causality { events: builder.events })
@@ -218,33 +220,60 @@ impl Causality {
     /// Writes a log in the default format of [ShiViz](https://bestchai.bitbucket.io/shiviz/). Each step of a
     /// node or client has one line with its description and one with its vector clock.
     ///
+    /// Each clock has an entry for each host, and a long run has ever new clients. So only the first
+    /// `max_clients` become hosts. The steps of the others are left out, and the order that they impose on
+    /// the remaining steps stays. Returns how many clients that concerns.
+    ///
     /// # Errors
     /// Fails if the writer fails.
-    pub fn write_shiviz(&self, out: &mut impl Write) -> io::Result<()> {
-        let mut places: Vec<Place> = Vec::new();
+    pub fn write_shiviz(&self, out: &mut dyn Write, max_clients: usize) -> io::Result<usize> {
+        let (hosts, clients_left_out) = self.hosts(max_clients);
+        let ids: BTreeMap<Place, ProcessId> = hosts.iter().copied().zip((0..).map(ProcessId)).collect();
+        let names: Vec<String> = hosts.into_iter().map(name).collect();
+
         let mut clocks: Vec<VectorClock> = Vec::with_capacity(self.events.len());
         for event in &self.events {
-            let before = |cause: Option<usize>| cause.map(|cause| clocks[cause].clone()).unwrap_or_default();
-            let mut clock = before(event.previous);
-            clock.join(&before(event.sent_by));
+            let mut clock = event.previous.map(|cause| clocks[cause].clone()).unwrap_or_default();
+            if let Some(cause) = event.sent_by {
+                clock.join(&clocks[cause]);
+            }
 
-            if event.place != Place::Network {
-                let number = places.iter().position(|place| *place == event.place).unwrap_or_else(|| {
-                    places.push(event.place);
-                    places.len() - 1
-                });
+            if let Some(&id) = ids.get(&event.place) {
                 // No run has enough steps to overflow a counter.
-                clock.tick(ProcessId(number as u64)).map_err(io::Error::other)?;
-
-                let entry = |(process, counter): (ProcessId, u64)| {
-                    format!("\"{}\":{counter}", name(places[process.0 as usize]))
-                };
-                let entries: Vec<String> = clock.iter().map(entry).collect();
-                writeln!(out, "{}\n{} {{{}}}", event.text, name(event.place), entries.join(","))?;
+                clock.tick(id).map_err(io::Error::other)?;
+                let mut entries = String::new();
+                for (host, counter) in clock.iter() {
+                    let _ = write!(entries, "\"{}\":{counter},", names[host.0 as usize]);
+                }
+                writeln!(
+                    out,
+                    "{}\n{} {{{}}}",
+                    event.text,
+                    names[id.0 as usize],
+                    entries.trim_end_matches(',')
+                )?;
             }
             clocks.push(clock);
         }
-        Ok(())
+        Ok(clients_left_out)
+    }
+
+    /// Returns the nodes and the first clients, in the order of their first steps, and the number of the other
+    /// clients.
+    fn hosts(&self, max_clients: usize) -> (Vec<Place>, usize) {
+        let mut hosts = Vec::new();
+        let mut clients = 0;
+        for first_step in self.events.iter().filter(|event| event.previous.is_none()) {
+            match first_step.place {
+                Place::Node(_) => hosts.push(first_step.place),
+                Place::Client(_) => {
+                    clients += 1;
+                    hosts.extend((clients <= max_clients).then_some(first_step.place));
+                }
+                Place::Network => {}
+            }
+        }
+        (hosts, clients.saturating_sub(max_clients))
     }
 }
 

@@ -126,8 +126,11 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // The number of nodes `needed` for progress may depend on their settings, as with a large write quorum.
     if has_valid_size && let Ok(node_config) = overrides.node(subject, &config) {
-        let node_config = node_config.unwrap_or_else(|| (subject.random_node_settings)(&config));
-        config.tolerance.needed = config.tolerance.needed.max((subject.nodes_needed_to_serve)(&node_config));
+        let needed = match node_config {
+            Some(node_config) => (subject.nodes_needed_to_serve)(&node_config),
+            None => (subject.nodes_needed_by_seed)(&config),
+        };
+        config.tolerance.needed = config.tolerance.needed.max(needed);
     }
 
     if has_valid_size {

@@ -21,6 +21,7 @@ use crate::{
     simulated::{Simulated, new_config},
     subject::Subject,
     summary::Leaders,
+    trace_lines::parse_step,
 };
 
 mod phrases;
@@ -86,6 +87,7 @@ pub(crate) fn interpreter<A: Simulated>(header: &Header) -> Option<Box<dyn Inter
 }
 
 /// Creates the timeline's interpreter for an algorithm with a spec.
+#[inline(never)]
 pub(crate) fn interpreter_with_spec<A: Conforms>(header: &Header) -> Option<Box<dyn Interpreter>> {
     Some(Box::new(TypedInterpreter::<A>::new(
         header,
@@ -99,8 +101,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         self.sentences = None;
         self.rows = Vec::new();
         self.snapshots = Vec::new();
-        let Ok(json) = serde_json::from_slice::<Json>(line) else { return Interpretation::default() };
-        let Ok(step) = from_json::<Step<'static, A::Node>>(&json) else { return Interpretation::default() };
+        let Ok((_, step)) = parse_step::<A::Node>(line) else { return Interpretation::default() };
         let Place::Node(id) = step.place else { return Interpretation::default() };
 
         if let Some(replicas) = &mut self.replicas {
@@ -125,7 +126,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
 
         let role = match &mut self.roles {
             Some(roles) => roles.role(id, &step),
-            None if has_role_in_view(&json) => None,
+            None if has_role_in_view(line) => None,
             None => self.leaders.role(id),
         };
         Interpretation { role, actions, renamed: event_labels }
@@ -178,7 +179,8 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
 
 /// Returns whether the view in this step shows a role. Such a role is preferred to one inferred from events,
 /// which can be wrong after steps that a trace leaves out.
-fn has_role_in_view(step: &Json) -> bool {
+fn has_role_in_view(line: &[u8]) -> bool {
+    let step: Json = serde_json::from_slice(line).unwrap_or_default();
     ["handled", "booted"].into_iter().any(|what| shows_role(&step["what"][what]["view"]))
 }
 

@@ -18,12 +18,13 @@ use std::hint::black_box;
 
 use synod_model_check::Cluster;
 
-use crate::{Simulated, explore::Explored, subject, untimed_runs};
+use crate::{Simulated, conform::Conforms, explore::Explored, subject, untimed_runs};
 
 /// Instantiates the loops of timed runs, untimed runs and real nodes.
 pub fn simulated<A: Simulated>() {
     // Taking a function's address makes rustc compile it. None of these functions is called here.
     black_box(subject::timed_run::<A> as *const ());
+    black_box(subject::simulate::<A> as *const ());
     black_box(crate::run::run::<A> as *const ());
     black_box(untimed_runs::violation::<A> as *const ());
     #[cfg(feature = "nodes")]
@@ -39,4 +40,17 @@ pub fn explored<A: Explored>() {
     black_box(crate::explore::recovery::dead_end::<A> as *const ());
     // The model checker does the same for its own loops.
     Cluster::<A::Node, A::Memory>::name_hot_loops();
+}
+
+/// Instantiates the loops that write, read and shrink the steps of a run. They take long to optimise, so only
+/// the main algorithms name them.
+pub fn recorded<A: Conforms>() {
+    // A build without this feature is not the installed program, and has no use for them.
+    #[cfg(feature = "spec")]
+    black_box([
+        crate::record::record::<A> as *const (),
+        crate::film::interpreter_with_spec::<A> as *const (),
+        crate::conform::recorded::read::<A> as *const (),
+        crate::counterexample::search::shrink::<A> as *const (),
+    ]);
 }

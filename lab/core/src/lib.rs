@@ -22,6 +22,7 @@ pub mod context;
 pub mod styles;
 pub mod commands;
 mod excerpt;
+mod trace_lines;
 mod step_log;
 mod durations;
 mod node_fields;

@@ -40,6 +40,8 @@ pub struct RecordOptions<'a> {
 pub struct Limit<'a> {
     /// The longest trace that is recorded as a whole, in bytes.
     pub bytes: usize,
+    /// The bytes of the run's steps, which the first run has measured at least up to `bytes`.
+    pub measured_bytes: usize,
     /// How many steps the run has.
     pub steps: u64,
     /// The steps that have notable events.
@@ -78,6 +80,7 @@ pub enum RecordError {
 ///
 /// # Errors
 /// Fails if the trace cannot be written.
+#[inline(never)]
 pub fn record<A: Simulated>(
     config: &Config,
     node_config: &Value,
@@ -91,65 +94,33 @@ pub fn record<A: Simulated>(
         None => &mut nowhere,
     };
 
-    let write = |out: &mut dyn Write, excerpt: Option<Excerpt>| -> Result<Recorded, RecordError> {
-        let recorder = Recorder {
-            writer: Writer::new(out, header)?,
-            span_builder: spans.then(|| SpanBuilder::new(header, A::narrator())),
-            excerpt,
-            left_out: 0,
-            faults: Vec::new(),
-            steps: 0,
-            error: None,
-        };
-
-        // If the invariants or the linearizability monitor ended the first run, they must end this one at the
-        // same step.
-        let checkers =
-            is_violated.then(|| (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config)));
-        let observers = RefCell::new((recorder, checkers));
-        let outcome = simulation::<A>(config, node_config_from_json::<A>(node_config), &observers)?.run();
-
-        let Recorder { writer, span_builder, error, steps, .. } = observers.into_inner().0;
-        if let Some(error) = error {
-            return Err(error);
-        }
-        writer.finish()?;
-        let spans = span_builder.map(SpanBuilder::finish);
-        Ok(Recorded { trace_hash: outcome.trace_hash, spans, steps, of: outcome.counts.steps })
+    let writer = Writer::new(out, header)?;
+    let is_too_long = |limit: &Limit<'_>| writer.written() as usize + limit.measured_bytes > limit.bytes;
+    let excerpt = limit.filter(is_too_long).map(|limit| Excerpt::new(limit.steps, limit.moments));
+    let recorder = Recorder {
+        writer,
+        span_builder: spans.then(|| SpanBuilder::new(header, A::narrator())),
+        excerpt,
+        left_out: 0,
+        faults: Vec::new(),
+        steps: 0,
+        error: None,
     };
 
-    let Some(limit) = limit else { return write(out, None) };
-    // The trace is first written to memory. If it exceeds the limit, the run stops there, and is made again
-    // for an excerpt.
-    let mut text = BoundedBuffer { text: Vec::new(), max_bytes: limit.bytes };
-    match write(&mut text, None) {
-        Err(RecordError::Trace(TraceFileError::Write(_))) => {
-            write(out, Some(Excerpt::new(limit.steps, limit.moments)))
-        }
-        recorded => {
-            out.write_all(&text.text).and_then(|()| out.flush()).map_err(TraceFileError::Write)?;
-            recorded
-        }
-    }
-}
+    // If the invariants or the linearizability monitor ended the first run, they must end this one at the
+    // same step.
+    let checkers =
+        is_violated.then(|| (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config)));
+    let observers = RefCell::new((recorder, checkers));
+    let outcome = simulation::<A>(config, node_config_from_json::<A>(node_config), &observers)?.run();
 
-/// A buffer in memory that refuses to hold more than `max_bytes` bytes.
-struct BoundedBuffer {
-    text: Vec<u8>,
-    max_bytes: usize,
-}
-
-impl Write for BoundedBuffer {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.text.len() + bytes.len() > self.max_bytes {
-            return Err(io::ErrorKind::StorageFull.into());
-        }
-        self.text.write(bytes)
+    let Recorder { writer, span_builder, error, steps, .. } = observers.into_inner().0;
+    if let Some(error) = error {
+        return Err(error);
     }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
+    writer.finish()?;
+    let spans = span_builder.map(SpanBuilder::finish);
+    Ok(Recorded { trace_hash: outcome.trace_hash, spans, steps, of: outcome.counts.steps })
 }
 
 struct Recorder<'a, N: Node> {

@@ -60,6 +60,7 @@ pub struct Entry {
         config: &Config,
         node_config: &Json,
         verbose: bool,
+        measured_bytes: usize,
         on_progress: &mut dyn FnMut(Time),
     ) -> Result<Run, RunError>,
     /// Repeats a run, and writes its trace or its spans. The JSON is the nodes' configuration.

@@ -20,6 +20,7 @@ use crate::{
     simulated::{Simulated, safety_checks, simulation},
     subject::{latency_ns, node_config_from_json},
     summary::{FaultPeriods, LongestOutage, RunSummary, SummaryCollector, WithFirstEvents},
+    trace_lines::TraceLength,
     verdict::{Properties, RunEnd, liveness},
 };
 
@@ -66,6 +67,9 @@ pub struct Run {
     pub idle_rules: Vec<usize>,
     /// A hash of all steps. Equal runs have equal hashes.
     pub trace_hash: u64,
+    /// The bytes of its steps in a trace, as far as they were measured.
+    #[doc(hidden)]
+    pub trace_bytes: usize,
     /// The virtual time at which the run ended.
     pub end: Time,
 }
@@ -134,7 +138,8 @@ pub(crate) fn spread_calls(config: &mut Config) {
 pub const EVENTS_PER_PROGRESS: u64 = 1 << 16;
 
 /// Runs a configuration, and checks responses as they arrive. It calls `progress` periodically with the
-/// virtual time. With `verbose`, the summary includes details.
+/// virtual time. With `verbose`, the summary includes details. It measures the run's trace until that has
+/// `measured_bytes`, so that a later recording knows whether the trace fits its limit.
 ///
 /// # Errors
 /// Fails if the configuration is invalid.
@@ -143,6 +148,7 @@ pub fn run<A: Simulated>(
     config: &Config,
     node_settings: &Value,
     verbose: bool,
+    measured_bytes: usize,
     progress: &mut dyn FnMut(Time),
 ) -> Result<Run, RunError> {
     // This observer collects the run's notable events, such as elections, for the printed summary.
@@ -152,7 +158,7 @@ pub fn run<A: Simulated>(
     let add_event_to_chart = A::count;
     let is_successful_response = A::takes_effect;
     let time_series = SeriesRecorder::new(config, add_event_to_chart, is_successful_response);
-    let counters = (coverage, time_series);
+    let counters = (coverage, (time_series, TraceLength::up_to(measured_bytes)));
     // These observers explain a lack of progress: by the active faults, or by timers that are shorter than a
     // round trip.
     let diagnostics = (FaultPeriods::default(), ShortTimers::new(config));
@@ -176,8 +182,9 @@ pub fn run<A: Simulated>(
 
     let outage = simulation.longest_outage();
     let outcome = simulation.outcome();
-    let ((WithFirstEvents { collector, .. }, (mut coverage, time_series)), (diagnostics, (invariants, _))) =
+    let ((WithFirstEvents { collector, .. }, counters), (diagnostics, (invariants, _))) =
         observers.into_inner();
+    let (mut coverage, (time_series, trace_length)) = counters;
     let (fault_periods, short_timers) = diagnostics;
     let (events_summary, algorithm_summary) =
         collector.finish(outcome.end, time_series.builder.finish(outcome.end));
@@ -226,6 +233,7 @@ pub fn run<A: Simulated>(
         sometimes: coverage.tally,
         idle_rules: outcome.idle_rules,
         trace_hash: outcome.trace_hash,
+        trace_bytes: trace_length.bytes,
         end: outcome.end,
     })
 }

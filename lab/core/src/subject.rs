@@ -84,6 +84,8 @@ pub struct Subject {
     pub validate_node_settings: fn(&Json, u32) -> Result<(), String>,
     /// How many nodes must be up to serve, if the settings decide that.
     pub nodes_needed_to_serve: fn(&Json) -> Option<u32>,
+    /// The same for the settings that the seed draws, which then need no conversion to JSON.
+    pub nodes_needed_by_seed: fn(&Config) -> Option<u32>,
 
     /// Runs a seed of a sweep, with these settings of the nodes, or those that it draws.
     pub timed_run: fn(&Config, Option<&Json>) -> Result<TimedRun, ConfigError>,
@@ -205,6 +207,12 @@ pub(crate) fn run<A: Simulated, O: Observer<A::Node>>(
 ) -> Result<(RunResult, Verdicts, O), ConfigError> {
     run_with_liveness::<A, O>(config, node_config, observer)
         .map(|(ended, verdicts, observer, _)| (ended, verdicts, observer))
+}
+
+/// Runs a configuration with these settings of the nodes. The shrinker does this for each candidate.
+#[inline(never)]
+pub(crate) fn simulate<A: Simulated>(config: &Config, node_config: &Json) -> Result<RunResult, ConfigError> {
+    run::<A, _>(config, node_config_from_json::<A>(node_config), ()).map(|(ended, ..)| ended)
 }
 
 /// Does the same as [`run`], and also returns the result of the liveness phase.

@@ -49,8 +49,8 @@ pub use monitor::{Alarm, Monitor};
 pub use options::Options;
 pub use recorder::{PendingCall, Recorder, Rejection};
 pub use synod_linearizability_histories::{
-    DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Return,
-    UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
+    DataType, History, HistoryBuilder, HistoryError, Op, Operation, Output, Return, UnknownDataType, Value,
+    Verdict, Violation, Why,
 };
 use synod_linearizability_histories::{DataTypes, Ticks, function, hash, history, sort, symbol};
 pub use verify::{OrderError, verify};

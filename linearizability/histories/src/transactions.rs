@@ -1,5 +1,6 @@
 //! Histories of transactions on lists or registers.
 mod access;
+#[cfg(feature = "read")]
 mod edn;
 mod error;
 mod history;

@@ -35,4 +35,4 @@ pub const MULTI_PAXOS: Entry = Entry {
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]
-static HOT: &[fn()] = &[hot::explored::<Paxos>, hot::explored::<MultiPaxos>];
+static HOT: &[fn()] = &[hot::explored::<Paxos>, hot::explored::<MultiPaxos>, hot::recorded::<MultiPaxos>];

@@ -30,6 +30,7 @@ pub use named::{
     to_binary_text, to_text, to_text_if, write_exactly,
 };
 mod json;
+mod json_text;
 mod read;
 mod write;
 use write::{Form, Writer};
@@ -152,6 +153,14 @@ pub fn from_json<T: DeserializeOwned>(value: &serde_json::Value) -> serde_json::
     let mut bytes = Vec::new();
     let written = value.serialize(&mut Writer::new(&mut bytes, Form::Compact));
     written.and_then(|()| read::json(&bytes)).map_err(serde::de::Error::custom)
+}
+
+/// Reads JSON text as [`from_json`] would read its value, without building that.
+///
+/// # Errors
+/// The text is no JSON, or not such a value.
+pub fn from_json_text<T: DeserializeOwned>(text: &[u8]) -> serde_json::Result<T> {
+    read::json(&json_text::to_compact(text)?).map_err(serde::de::Error::custom)
 }
 
 /// Returns how many bytes the value takes as JSON. A value that cannot be written has the length of the part

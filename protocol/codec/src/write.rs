@@ -60,7 +60,7 @@ impl<'a> Writer<'a> {
         self.leb(number);
     }
 
-    fn leb(&mut self, mut number: u64) {
+    pub(super) fn leb(&mut self, mut number: u64) {
         while number >= 0x80 {
             self.bytes.push(number as u8 | 0x80);
             number >>= 7;

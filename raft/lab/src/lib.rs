@@ -24,7 +24,7 @@ pub const RAFT: Entry = Entry {
 
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]
-static HOT: &[fn()] = &[hot::explored::<FullRaft>];
+static HOT: &[fn()] = &[hot::explored::<FullRaft>, hot::recorded::<FullRaft>];
 
 /// The tests of several crates run the plain [`raft::Raft`], and share this copy of its loops. Release builds
 /// leave it out.

@@ -90,7 +90,17 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
         film::check(page)?;
     }
 
-    let run = simulate(entry, &config, &node, args.verbose || args.lecture)?;
+    let mut measured_bytes = 0;
+    if folder.is_some() || target.is_some() {
+        measured_bytes = max_trace_bytes(target.as_ref());
+    }
+    if args.html.is_some() {
+        measured_bytes = measured_bytes.max(film::MAX_TRACE_BYTES);
+    }
+    if args.whole {
+        measured_bytes = 0;
+    }
+    let run = simulate(entry, &config, &node, args.verbose || args.lecture, measured_bytes)?;
     let verdict = match run.verdict {
         Verdict::Holds => Verdict::holds_unless_unchecked(missing_fault(&args, &options, &config, &run)),
         _ => run.verdict.clone(),
@@ -129,18 +139,23 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     Ok(report.exit())
 }
 
+fn max_trace_bytes(target: Option<&Target>) -> usize {
+    if target.is_some() { MAX_EXPORTED_TRACE_BYTES } else { MAX_TRACE_BYTES }
+}
+
 fn simulate(
     entry: &Entry,
     config: &Config,
     node: &Json,
     verbose: bool,
+    measured_bytes: usize,
 ) -> Result<synod_lab_core::run::Run, Failure> {
     // The bar counts virtual milliseconds. Without a terminal, a long run prints a line now and then.
     let template = "simulating {bar:30} {pos} of {len} virtual ms{msg}, eta {eta}";
     let bar = progress_bar(Some(config.safety.as_millis() as u64), template);
     let mut events = 0;
     let mut last_line = Instant::now();
-    let run = (entry.run)(config, node, verbose, &mut |now| {
+    let run = (entry.run)(config, node, verbose, measured_bytes, &mut |now| {
         events += synod_lab_core::run::EVENTS_PER_PROGRESS;
         bar.set_message(format!(", {} events", grouped(events)));
         bar.set_position(now.0 / 1_000_000);
@@ -170,8 +185,12 @@ fn record(
         .with_liars(&report.config.liars.plan);
     let is_violated = report.run.violation.is_some();
     let moments = report.run.story.moments().to_vec();
-    let bytes = if target.is_some() { MAX_EXPORTED_TRACE_BYTES } else { MAX_TRACE_BYTES };
-    let limit = (!args.whole).then_some(Limit { bytes, steps: report.run.counts.steps, moments: &moments });
+    let limit = (!args.whole).then_some(Limit {
+        bytes: max_trace_bytes(target),
+        measured_bytes: report.run.trace_bytes,
+        steps: report.run.counts.steps,
+        moments: &moments,
+    });
     let detail = args.otlp_detail.into();
 
     let mut spans = None;

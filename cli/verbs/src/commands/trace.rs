@@ -2,21 +2,19 @@
 //! other.
 mod program;
 mod report;
-mod logs;
-mod formats;
-mod two_lines;
-mod json_lines;
-mod pattern;
-mod executions;
-mod merge;
 
 use std::{
     io::{self, BufRead, BufWriter, Read, Write},
     path::{Path, PathBuf},
 };
 
-use clap::Args;
+use anstream::{AutoStream, ColorChoice};
+use clap::{
+    Args,
+    builder::{PossibleValue, PossibleValuesParser, TypedValueParser},
+};
 use serde_json::{Value as Json, json};
+use synod_cli_logs::{Chosen, Layout, Pattern};
 use synod_cli_shell::terminal::Escaping;
 use synod_lab_core::{
     causality::{Causality, Event, Order, Unordered, name},
@@ -25,7 +23,6 @@ use synod_lab_core::{
 };
 use synod_telemetry::trace_file::{Header, Reader, TraceFileError};
 
-use self::{json_lines::Chosen, pattern::Pattern, two_lines::Layout};
 use super::{grouped, open};
 use crate::{
     args,
@@ -106,7 +103,7 @@ pub(crate) struct TraceArgs {
     pub field: Vec<Chosen>,
 
     /// The order of an event's two lines in a log [default: found from the files]
-    #[arg(long, value_name = "ORDER", conflicts_with = "regex")]
+    #[arg(long, value_name = "ORDER", value_parser = layouts(), conflicts_with = "regex")]
     pub layout: Option<Layout>,
 
     /// Read this execution, counted from 1, of logs to which several were appended
@@ -117,6 +114,14 @@ pub(crate) struct TraceArgs {
     /// third of what the machine, the container and ulimit allow]
     #[arg(long, value_name = "B", value_parser = args::bytes)]
     pub memory: Option<usize>,
+}
+
+fn layouts() -> impl TypedValueParser<Value = Layout> {
+    let names = PossibleValuesParser::new([
+        PossibleValue::new("clock-first").help("The text is below the clock, as GoVector writes it"),
+        PossibleValue::new("text-first").help("The text is above the clock, as in ShiViz's default"),
+    ]);
+    names.map(|name| if name == "clock-first" { Layout::ClockFirst } else { Layout::TextFirst })
 }
 
 /// # Errors
@@ -152,7 +157,7 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
             "--html and --svg read a trace twice; give it as a file"
         )));
     }
-    own_trace(args, synod_cli_encoding::Reader::new(file))
+    own_trace(args, &mut synod_cli_encoding::Reader::new(file))
 }
 
 fn open_input(path: &Path) -> Result<Box<dyn BufRead>, Failure> {
@@ -173,7 +178,10 @@ fn is_own_trace(first_line: &[u8]) -> bool {
     line.trim_start().starts_with('{') && schema.is_some_and(|schema| schema.starts_with("\"synod."))
 }
 
-fn own_trace(args: &TraceArgs, file: impl BufRead) -> Result<Exit, Failure> {
+/// ShiViz draws a column for each client. A run that begins with more clients gets one for each of those.
+const SHIVIZ_CLIENTS: u64 = 20;
+
+fn own_trace(args: &TraceArgs, file: &mut dyn BufRead) -> Result<Exit, Failure> {
     let path = &args.files[0];
     let unreadable = |error: TraceFileError| {
         let is_environment = matches!(&error, TraceFileError::Read { source, .. } if source.kind() != io::ErrorKind::InvalidData);
@@ -195,6 +203,7 @@ fn own_trace(args: &TraceArgs, file: impl BufRead) -> Result<Exit, Failure> {
         let Header { algorithm, seed, .. } = reader.header();
         format!("{} run {} --seed {seed} --whole", commands::program(), shell_quote(algorithm))
     };
+    let max_clients = reader.header().config["clients"].as_u64().unwrap_or(0).max(SHIVIZ_CLIENTS);
     let run = Causality::read(reader).map_err(unreadable)?;
     let missing = |why: String| {
         let steps = grouped(run.left_out() as u64);
@@ -234,14 +243,30 @@ fn own_trace(args: &TraceArgs, file: impl BufRead) -> Result<Exit, Failure> {
         (None, Some(_)) if run.left_out() > 0 => {
             return Err(missing("vector clocks need every step".to_owned()));
         }
-        (None, Some(_)) => print(|mut out| run.write_shiviz(&mut out))?,
+        (None, Some(_)) => print(|out| {
+            let left_out = run.write_shiviz(out, max_clients as usize)?;
+            if left_out > 0 {
+                eprintln!(
+                    "note: the log has the first {max_clients} clients, and omits the steps of {left_out} more; the order of all other steps is exact"
+                );
+            }
+            Ok(())
+        })?,
         (None, None) => print(|out| list(&run, out))?,
     }
     Ok(Exit::Holds)
 }
 
 fn print(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<(), Failure> {
-    let mut out = Escaping(BufWriter::new(anstream::stdout().lock()));
+    // Stripping the styles cuts the text into pieces, so the buffer must come after that.
+    let stdout: Box<dyn Write> = match AutoStream::choice(&io::stdout()) {
+        ColorChoice::Never => {
+            let buffered: Box<dyn Write> = Box::new(BufWriter::new(io::stdout().lock()));
+            Box::new(AutoStream::never(buffered))
+        }
+        _ => Box::new(anstream::stdout().lock()),
+    };
+    let mut out = Escaping(BufWriter::new(stdout));
     match write(&mut out).and_then(|()| out.flush()) {
         // A closed pipe is not an error: the reader has seen enough.
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(Failure::environment(error)),

@@ -6,13 +6,13 @@
 use std::io::BufRead;
 
 use serde_json::Value as Json;
-use synod_protocol::{ConfigOf, Step, StepKind, liars::Liars};
+use synod_protocol::{ConfigOf, StepKind, liars::Liars};
 use synod_simulator::{Config, from_json};
 use synod_telemetry::trace_file::{Header, Reader, TraceFileError};
 use thiserror::Error;
 
 use super::{Conforms, actions::Actions};
-use crate::simulated::Simulated;
+use crate::{simulated::Simulated, trace_lines::parse_step};
 
 /// A recorded run as actions of its spec, with the constants of the trace spec.
 #[derive(Clone, Debug)]
@@ -58,6 +58,7 @@ pub enum RecordedError {
 ///
 /// # Errors
 /// Fails if the input is not a trace of this algorithm.
+#[inline(never)]
 pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<Recorded, RecordedError> {
     let reader = Reader::new(trace)?;
     let header = reader.header();
@@ -82,10 +83,8 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
     let mut actions = Actions::<A>::of(&config).with_liars(&byzantine_nodes);
     let mut left_out_from = None;
     let mut json_lines = reader.values();
-    while let Some(value) = json_lines.next() {
-        let line = json_lines.line();
-        let parse_step = |value| from_json(&value).map_err(|why| TraceFileError::BadStep { line, why });
-        let step: Step<'static, A::Node> = match value.and_then(parse_step) {
+    while let Some(step) = json_lines.next_as(parse_step::<A::Node>) {
+        let step = match step {
             // The steps before the gap can still be validated.
             Err(TraceFileError::LeftOut { from, .. }) => {
                 left_out_from = Some(from);

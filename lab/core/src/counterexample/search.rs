@@ -10,10 +10,11 @@ use std::time::Duration;
 
 use serde_json::Value as Json;
 use synod_protocol::{ConfigOf, NodeId, Violation, liars::Liars};
+use synod_protocol_codec::from_json_text;
 use synod_simulator::{
     AVAILABILITY, Config, STABLE_LEADER, deviations, from_json,
     shrinking::{Progress, report_progress},
-    untimed::{self, Action, ActionExtractor, Minimised, minimise, play},
+    untimed::{self, Action, ActionExtractor, Minimised, RecordedStep, minimise, play},
 };
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 
@@ -132,9 +133,9 @@ pub(crate) fn shrink_trace<A: Simulated>(
 
     let mut extractor = ActionExtractor::<A::Node>::default();
     let mut steps = trace.values();
-    while let Some(step) = steps.next() {
-        let step = from_json(&step?).map_err(|why| TraceFileError::BadStep { line: steps.line(), why })?;
-        extractor.read(step);
+    let parse = |line: &[u8]| from_json_text(line).map(|step: RecordedStep<A::Node>| (step.number, step));
+    while let Some(step) = steps.next_as(parse) {
+        extractor.read(step?);
     }
 
     let node_config = node_config_from_json::<A>(&header.node_config);
@@ -177,6 +178,7 @@ fn shrink_list<A: Simulated>(
 }
 
 /// Shrinks a list of actions. Returns `None` if the list does not reproduce its violation.
+#[inline(never)]
 pub(crate) fn shrink<A: Simulated>(
     list: untimed::Counterexample<A::Node>,
     seed: Option<u64>,

@@ -188,7 +188,11 @@ impl SettingsSearch<'_> {
         let mixing_rules = &self.algorithm.mixing;
         let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 1);
         let drawn = |seed| (self.algorithm.random_node_settings)(&Config { seed, ..self.base_run.clone() });
-        if !draws.chance(0.25) || (1..OTHER_SEEDS as u64).any(|seed| drawn(seed) != drawn(0)) {
+        if !draws.chance(0.25) {
+            return None;
+        }
+        let first = drawn(0);
+        if (1..OTHER_SEEDS as u64).any(|seed| drawn(seed) != first) {
             return None;
         }
 

@@ -15,8 +15,8 @@ use crate::{
     simulated::{Mixing, Simulated, adapted_to_faults, properties, why_only_timed},
     stage::{self, live, requests, to_actions::convert_steps},
     subject::{
-        Subject, deviations, node_config_from_json, node_config_to_json, random_node_config, run, sample,
-        timed_run, try_node_config_from_json,
+        Subject, deviations, node_config_from_json, node_config_to_json, random_node_config, sample,
+        simulate, timed_run, try_node_config_from_json,
     },
     untimed_runs,
     verdict::resized,
@@ -66,12 +66,11 @@ impl Subject {
                 A::validate(&try_node_config_from_json::<A>(node_config)?, nodes)
             },
             nodes_needed_to_serve: |node_config| A::needed(&node_config_from_json::<A>(node_config)),
+            nodes_needed_by_seed: |config| A::needed(&random_node_config::<A>(config)),
             timed_run: timed_run::<A>,
             untimed_runs: untimed_runs::violation::<A>,
             shrink_untimed_runs: untimed_runs::shrunk_violation::<A>,
-            simulate: |config, node_config| {
-                run::<A, _>(config, node_config_from_json::<A>(node_config), ()).map(|(ended, ..)| ended)
-            },
+            simulate: simulate::<A>,
             measure_run: sample::<A>,
             // Lists a run's calls, faults and unusual delays, so that the shrinker can remove some.
             record_deviations: deviations::<A>,

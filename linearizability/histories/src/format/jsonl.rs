@@ -36,6 +36,7 @@ impl History {
     /// let error = History::read_jsonl(line.as_bytes()).unwrap_err();
     /// assert!(error.to_string().starts_with("line 1: client 2 returns at 20, before its call at 79; "));
     /// ```
+    #[cfg(feature = "read")]
     pub fn read_jsonl(source: impl BufRead) -> Result<History, HistoryError> {
         read(HistoryBuilder::default(), source)
     }

@@ -1,5 +1,7 @@
 //! A history of transactions, validated for everything that the analysis relies on.
-use super::{Held, Name, Operation, Status, Transaction, TransactionError, access::Store, edn, jsonl};
+use super::{Held, Name, Operation, Status, Transaction, TransactionError, access::Store};
+#[cfg(feature = "read")]
+use super::{edn, jsonl};
 use crate::{
     Value,
     format::{
@@ -87,6 +89,7 @@ impl TransactionHistory {
     }
 
     /// Returns whether a text looks like a history of transactions and not of single operations.
+    #[cfg(feature = "read")]
     pub fn is_recognised(text: &str) -> bool {
         let text = text.trim_start_matches('\u{feff}');
         jsonl::is_recognised(text) || edn::is_recognised(text)
@@ -105,6 +108,7 @@ impl TransactionHistory {
     ///
     /// # Errors
     /// Fails on malformed input, and gives its line. Also fails if a member that is not read may name the keys.
+    #[cfg(feature = "read")]
     pub fn read(text: &str) -> Result<Self, TransactionError> {
         let (history, columns) = Self::read_with_columns(text, None)?;
         columns.refuse_keys(|parts| history.split(parts).is_some())?;
@@ -113,6 +117,7 @@ impl TransactionHistory {
 
     /// Reads a history with these key columns, and returns the unread members of its calls.
     #[doc(hidden)]
+    #[cfg(feature = "read")]
     pub fn read_with_columns(
         text: &str,
         declared: Option<KeyColumns>,

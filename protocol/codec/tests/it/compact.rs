@@ -8,7 +8,7 @@ use std::fmt::Debug;
 
 use proptest::prelude::*;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use synod_protocol_codec::{from_json, json_length, read, write, write_compact};
+use synod_protocol_codec::{from_json, from_json_text, json_length, read, write, write_compact};
 
 const COMPACT: u8 = 0x00;
 const TEXT: u8 = 0x08;
@@ -189,8 +189,19 @@ proptest! {
             tuples: BTreeMap<i8, (u8, char)>,
         }
         let read: All = from_json(&value).expect("it is one");
+        prop_assert_eq!(&read, &from_json_text::<All>(value.to_string().as_bytes()).expect("it is one"));
         prop_assert_eq!(read, serde_json::from_value::<All>(value).expect("it is one"));
     }
+}
+
+#[test]
+fn json_text_has_lists_and_maps_of_any_length() {
+    for length in [0, 1, 127, 128, 20_000] {
+        let value = (BTreeMap::from_iter((0..length).map(|key| (key, vec![-1.5]))), vec![true; length]);
+        let text = serde_json::to_vec(&value).expect("it has a JSON form");
+        assert_eq!(from_json_text(&text).ok(), Some(value));
+    }
+    assert!(from_json_text::<Vec<u8>>(b"[1] 2").is_err());
 }
 
 #[test]

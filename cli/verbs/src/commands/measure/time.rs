@@ -25,7 +25,7 @@ pub(super) fn measure(args: &MeasureArgs, plan: &Plan, format: TableFormat) -> R
     let run = |seed| {
         let (config, node) = options(seed).configured().map_err(|it| error_chain(&it.error))?;
         // The run needs neither a verbose summary nor a progress callback.
-        (entry.run)(&config, &node, false, &mut |_| {}).map_err(|error| error.to_string())
+        (entry.run)(&config, &node, false, 0, &mut |_| {}).map_err(|error| error.to_string())
     };
     let interrupted = interruptible("measurement");
     let bar = progress("measuring", args.seeds.count(None));

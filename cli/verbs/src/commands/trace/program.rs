@@ -8,15 +8,17 @@ use std::{
 
 use anyhow::anyhow;
 use serde_json::json;
+use synod_cli_logs::{
+    Options, Reader,
+    executions::{self, NoExecution},
+    logs::{Event, Logs},
+    merge::Merged,
+};
 use synod_film::LoggedEvent;
 use synod_lab_core::styles::DIM;
 
 use super::{
-    TraceArgs, executions,
-    formats::Reader,
-    logs::{Event, Logs},
-    merge::Merged,
-    no_such_step, open_input, order_document, print,
+    TraceArgs, no_such_step, open_input, order_document, print,
     report::{may_be_misread, report, verdict},
     write_order,
 };
@@ -33,7 +35,8 @@ const DRAWN_STEPS: usize = 60;
 /// Merges the logs. The first one is open already.
 pub(super) fn merge(args: &TraceArgs, first: impl Read) -> Result<Exit, Failure> {
     let mut logs = Logs::default();
-    let mut reader = Reader::new(args);
+    let mut reader =
+        Reader::new(Options { regex: args.regex.as_ref(), fields: &args.field, layout: args.layout });
     read(&mut reader, &args.files[0], first, &mut logs)?;
     for path in &args.files[1..] {
         read(&mut reader, path, open_input(path)?, &mut logs)?;
@@ -48,7 +51,10 @@ pub(super) fn merge(args: &TraceArgs, first: impl Read) -> Result<Exit, Failure>
             "--html needs the states that a trace of `synod run` has; draw logs with --svg, or use --to shiviz"
         )));
     }
-    executions::choose(&mut logs, args.execution)?;
+    executions::choose(&mut logs, args.execution).map_err(|why| match why {
+        NoExecution::NotChosen(why) => Failure::usage(anyhow!(why)),
+        NoExecution::Unclear(why) => Failure::inconclusive(anyhow!(why)),
+    })?;
 
     let merged = Merged::new(logs);
     let verdict = verdict(&merged);

@@ -1,11 +1,11 @@
 //! The verdict on a program's logs, after notes on all that is missing or was not understood.
-use synod_lab_core::styles::count;
-use synod_protocol::verdicts::Verdict;
-
-use super::{
+use synod_cli_logs::{
     logs::{Logs, Remark},
     merge::Merged,
 };
+use synod_lab_core::styles::count;
+use synod_protocol::verdicts::Verdict;
+
 use crate::commands::grouped;
 
 /// The report names this many lines or processes of each kind.

@@ -10,10 +10,10 @@ use std::cmp::Reverse;
 
 use synod_lab_core::causality::Order;
 
-use super::logs::{Entry, Event, Logs, Process, counter_of};
+use crate::logs::{Entry, Event, Logs, Process, counter_of};
 
 /// The events of [`Logs`] are in causal order here, and their indexes are the numbers of steps.
-pub(super) struct Merged {
+pub struct Merged {
     pub logs: Logs,
     /// The steps of each process, by their counters.
     pub steps_of: Vec<Vec<usize>>,
@@ -28,7 +28,7 @@ pub(super) struct Merged {
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Message {
+pub struct Message {
     pub from: usize,
     pub to: usize,
     /// The message may have gone through events that no log has.
@@ -37,7 +37,7 @@ pub(super) struct Message {
 
 /// The rule that a clock breaks. Each names the other step that shows it.
 #[derive(Clone, Copy)]
-pub(super) enum Wrong {
+pub enum Wrong {
     Uncounted,
     UsedTwice { other: usize },
     Falls { other: usize, entry: Entry },
@@ -46,7 +46,7 @@ pub(super) enum Wrong {
 }
 
 impl Merged {
-    pub(super) fn new(mut logs: Logs) -> Merged {
+    pub fn new(mut logs: Logs) -> Merged {
         let repeated = sort(&mut logs);
         let mut steps_of = vec![Vec::new(); logs.names.len()];
         let mut highest = vec![0; logs.names.len()];
@@ -76,16 +76,16 @@ impl Merged {
         merged
     }
 
-    pub(super) fn event(&self, step: usize) -> &Event {
+    pub fn event(&self, step: usize) -> &Event {
         &self.logs.events[step]
     }
 
-    pub(super) fn clock(&self, step: usize) -> &[Entry] {
+    pub fn clock(&self, step: usize) -> &[Entry] {
         self.logs.clock(self.event(step))
     }
 
     /// Returns how many of the events that this entry counts are in the logs.
-    pub(super) fn logged(&self, (process, counter): Entry) -> usize {
+    pub fn logged(&self, (process, counter): Entry) -> usize {
         self.steps_of[process].partition_point(|step| self.event(*step).counter <= counter)
     }
 
@@ -137,7 +137,7 @@ impl Merged {
     }
 
     /// Returns the messages that arrive in this step.
-    pub(super) fn arrivals(&self, step: usize) -> &[Message] {
+    pub fn arrivals(&self, step: usize) -> &[Message] {
         let start = self.messages.partition_point(|message| message.to < step);
         let end = self.messages.partition_point(|message| message.to <= step);
         &self.messages[start..end]
@@ -150,7 +150,7 @@ impl Merged {
 
     /// Returns the order of two steps, and whether the logs have every message of the path. The clocks must
     /// be right.
-    pub(super) fn order(&self, a: usize, b: usize) -> (Order, bool) {
+    pub fn order(&self, a: usize, b: usize) -> (Order, bool) {
         let first = a.min(b);
         let last = a.max(b);
         if a == b {
@@ -185,7 +185,7 @@ impl Merged {
     }
 
     /// Says which rule a clock breaks, and which other line shows that.
-    pub(super) fn explain(&self, step: usize, wrong: Wrong) -> String {
+    pub fn explain(&self, step: usize, wrong: Wrong) -> String {
         let name = |process: Process| &self.logs.names[process];
         let place = |step: usize| self.logs.place(self.event(step).line);
         let has = |process: Process| format!("{}:{}", name(process), counter_of(self.clock(step), process));

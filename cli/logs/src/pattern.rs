@@ -2,19 +2,19 @@
 use anyhow::anyhow;
 use regex_lite::{Regex, RegexBuilder};
 
-use super::{
+use crate::{
     formats::{delimiter_label, open_braces, remark_on, text_lines},
     logs::{Clock, Logs, NOT_A_CLOCK, Remark},
 };
 
 /// A regular expression that matches one event.
 #[derive(Clone, Debug)]
-pub(crate) struct Pattern(Regex);
+pub struct Pattern(Regex);
 
 impl Pattern {
     /// # Errors
     /// The expression is not valid, or lacks a group.
-    pub(super) fn new(expression: &str) -> Result<Pattern, String> {
+    pub fn new(expression: &str) -> Result<Pattern, String> {
         let regex = compile(expression)?;
         for group in ["host", "clock", "event"] {
             if !regex.capture_names().any(|name| name == Some(group)) {
@@ -28,7 +28,7 @@ impl Pattern {
     ///
     /// # Errors
     /// The expression for the delimiter of executions is not valid.
-    pub(super) fn read(
+    pub(crate) fn read(
         &self,
         text: &str,
         header_lines: usize,

@@ -8,22 +8,22 @@ use std::{
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde_json::Value as Json;
 
-pub(super) const NOT_A_CLOCK: &str = "its clock is not an object of counters, such as {\"a\":1}";
+pub const NOT_A_CLOCK: &str = "its clock is not an object of counters, such as {\"a\":1}";
 
 /// The number of a process, by the first mention of its name.
-pub(super) type Process = usize;
+pub type Process = usize;
 
 /// A process and how many of its events are known.
-pub(super) type Entry = (Process, u64);
+pub type Entry = (Process, u64);
 
 /// A line of a file. Files are counted from 0, and lines from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Line {
+pub struct Line {
     pub file: usize,
     pub number: usize,
 }
 
-pub(super) struct Event {
+pub struct Event {
     pub line: Line,
     pub process: Process,
     /// The process's own entry in the clock.
@@ -39,7 +39,7 @@ pub(super) struct Event {
 
 /// The reader makes this remark on a line that is no event.
 #[derive(PartialEq, Eq)]
-pub(super) enum Remark {
+pub enum Remark {
     /// The line may be a damaged event, for this reason. Only this remark prevents a verdict.
     Unread(String),
     /// The line is the first or the last of its file, and a part of it is missing.
@@ -54,14 +54,14 @@ pub(super) enum Remark {
     Banner,
 }
 
-pub(super) struct RemarkedLine {
+pub struct RemarkedLine {
     pub line: Line,
     pub section: usize,
     pub remark: Remark,
 }
 
 #[derive(Default)]
-pub(super) struct Logs {
+pub struct Logs {
     pub files: Vec<String>,
     pub names: Vec<String>,
     pub events: Vec<Event>,
@@ -78,23 +78,23 @@ pub(super) struct Logs {
 }
 
 /// A clock as a log has it.
-pub(super) struct Clock(Vec<(String, u64)>);
+pub struct Clock(Vec<(String, u64)>);
 
 impl Clock {
     /// Reads `{"a":1}`, also with the escaped quotes that it has within a string.
-    pub(super) fn parse(text: &str) -> Option<Clock> {
+    pub fn parse(text: &str) -> Option<Clock> {
         serde_json::from_str(text).or_else(|_| serde_json::from_str(&text.replace("\\\"", "\""))).ok()
     }
 
-    pub(super) fn has(&self, process: &str) -> bool {
+    pub fn has(&self, process: &str) -> bool {
         self.0.iter().any(|(name, _)| name == process)
     }
 
-    pub(super) fn get(&self, process: &str) -> u64 {
+    pub fn get(&self, process: &str) -> u64 {
         self.0.iter().find(|(name, _)| name == process).map_or(0, |(_, counter)| *counter)
     }
 
-    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+    pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(|(name, _)| name.as_str())
     }
 }
@@ -142,7 +142,7 @@ fn counter(json: &Json) -> Option<u64> {
 }
 
 /// Returns the name of a process that JSON has as a string or a whole number.
-pub(super) fn name(json: &Json) -> Option<String> {
+pub fn name(json: &Json) -> Option<String> {
     match json {
         Json::String(name) => Some(name.clone()),
         _ => json.as_u64().map(|number| number.to_string()),
@@ -150,25 +150,25 @@ pub(super) fn name(json: &Json) -> Option<String> {
 }
 
 impl Logs {
-    pub(super) fn begin_file(&mut self, name: String) {
+    pub fn begin_file(&mut self, name: String) {
         self.file = self.files.len();
         self.files.push(name);
         self.next_follows_start = false;
     }
 
     /// Records a line at which an execution may begin.
-    pub(super) fn begin_section(&mut self, number: usize) {
+    pub fn begin_section(&mut self, number: usize) {
         self.section += 1;
         self.remark(number, Remark::Banner);
     }
 
     /// Records that the process of the next event has started anew.
-    pub(super) fn mark_start(&mut self) {
+    pub fn mark_start(&mut self) {
         self.next_follows_start = true;
     }
 
     /// Adds an event of the current file.
-    pub(super) fn add(&mut self, number: usize, process: &str, clock: &Clock, text: &str) {
+    pub fn add(&mut self, number: usize, process: &str, clock: &Clock, text: &str) {
         let process = self.process(process);
         let mut entries =
             Vec::from_iter(clock.0.iter().map(|(name, counter)| (self.process(name), *counter)));
@@ -191,12 +191,12 @@ impl Logs {
     }
 
     /// Records what became of a line of the current file.
-    pub(super) fn remark(&mut self, number: usize, remark: Remark) {
+    pub fn remark(&mut self, number: usize, remark: Remark) {
         self.remarks.push(RemarkedLine { line: self.line(number), section: self.section, remark });
     }
 
     /// Adds a note on the whole current file.
-    pub(super) fn note_file(&mut self, note: String) {
+    pub fn note_file(&mut self, note: String) {
         self.file_notes.entry(note).or_default().insert(self.file);
     }
 
@@ -214,7 +214,7 @@ impl Logs {
     }
 
     /// Puts the events and remarks into the order of their lines, once all files are read.
-    pub(super) fn finish(&mut self) {
+    pub fn finish(&mut self) {
         self.skip_strangers();
         self.events.sort_by_key(|event| event.line);
         self.remarks.sort_by_key(|remarked| remarked.line);
@@ -252,14 +252,14 @@ impl Logs {
     }
 
     /// Returns the lines that were not understood, each with the reason.
-    pub(super) fn unread(&self) -> impl Iterator<Item = (Line, &str)> {
+    pub fn unread(&self) -> impl Iterator<Item = (Line, &str)> {
         self.remarks.iter().filter_map(|remarked| match &remarked.remark {
             Remark::Unread(why) => Some((remarked.line, why.as_str())),
             _ => None,
         })
     }
 
-    pub(super) fn events_per_file(&self) -> Vec<usize> {
+    pub fn events_per_file(&self) -> Vec<usize> {
         let mut counts = vec![0; self.files.len()];
         for event in &self.events {
             counts[event.line.file] += 1;
@@ -267,17 +267,17 @@ impl Logs {
         counts
     }
 
-    pub(super) fn clock(&self, event: &Event) -> &[Entry] {
+    pub fn clock(&self, event: &Event) -> &[Entry] {
         &self.entries[event.clock.clone()]
     }
 
     /// Returns `a.log:12`.
-    pub(super) fn place(&self, line: Line) -> String {
+    pub fn place(&self, line: Line) -> String {
         format!("{}:{}", self.files[line.file], line.number)
     }
 }
 
-pub(super) fn counter_of(clock: &[Entry], process: Process) -> u64 {
+pub fn counter_of(clock: &[Entry], process: Process) -> u64 {
     clock.binary_search_by_key(&process, |(process, _)| *process).map_or(0, |index| clock[index].1)
 }
 

@@ -5,16 +5,21 @@ use std::{
     mem,
 };
 
-use anyhow::anyhow;
+use crate::logs::{Event, Logs, Process, Remark, RemarkedLine};
 
-use super::logs::{Event, Logs, Process, Remark, RemarkedLine};
-use crate::failure::Failure;
+/// Why no execution can be kept.
+pub enum NoExecution {
+    /// The user must choose one, or another one.
+    NotChosen(String),
+    /// It is not clear which events belong together.
+    Unclear(String),
+}
 
 /// Keeps the events of one execution, which is counted from 1.
 ///
 /// # Errors
 /// There are several and none is chosen, or it is not clear which events belong together.
-pub(super) fn choose(logs: &mut Logs, chosen: Option<usize>) -> Result<(), Failure> {
+pub fn choose(logs: &mut Logs, chosen: Option<usize>) -> Result<(), NoExecution> {
     let parts = split_at_delimiters(logs);
     let numbers = number_executions(logs, &parts)?;
     let count = numbers.iter().max().map_or(1, |last| last + 1);
@@ -22,11 +27,13 @@ pub(super) fn choose(logs: &mut Logs, chosen: Option<usize>) -> Result<(), Failu
     let wanted = match (chosen, numbers.iter().position(|number| *number == 1)) {
         (Some(chosen), _) if (1..=count).contains(&chosen) => chosen - 1,
         (Some(chosen), _) => {
-            return Err(Failure::usage(anyhow!("there is no execution {chosen}: the last one is {count}")));
+            return Err(NoExecution::NotChosen(format!(
+                "there is no execution {chosen}: the last one is {count}"
+            )));
         }
         (None, None) => 0,
         (None, Some(second)) => {
-            return Err(Failure::usage(anyhow!(
+            return Err(NoExecution::NotChosen(format!(
                 "the logs have {count} executions, and the second begins at {}; choose one, such as the last \
                  with --execution {count}",
                 logs.place(logs.events[second].line)
@@ -94,7 +101,7 @@ fn counts_again(section: &[Event], used: &BTreeMap<Process, BTreeSet<u64>>) -> b
 }
 
 /// Returns the execution of each event, from 0.
-fn number_executions(logs: &Logs, parts: &[usize]) -> Result<Vec<usize>, Failure> {
+fn number_executions(logs: &Logs, parts: &[usize]) -> Result<Vec<usize>, NoExecution> {
     // The n-th parts of all files belong together if all have equally many, and no process has two files.
     let mut last_parts = BTreeMap::new();
     let mut files = BTreeMap::new();
@@ -180,14 +187,14 @@ fn lives(events: &[Event], indexes: &[usize], may_be_short: bool) -> Vec<Vec<usi
 }
 
 /// The n-th lives of all processes are one execution only if all have equally many, in a known order.
-fn check_lives(logs: &Logs, lives: &[Vec<Vec<usize>>]) -> Result<(), Failure> {
+fn check_lives(logs: &Logs, lives: &[Vec<Vec<usize>>]) -> Result<(), NoExecution> {
     let Some(most) = lives.iter().filter(|lives| lives.len() > 1).max_by_key(|lives| lives.len()) else {
         return Ok(());
     };
     let name = |lives: &[Vec<usize>]| &logs.names[logs.events[lives[0][0]].process];
     let unclear = |why: String| {
         let place = logs.place(logs.events[most[most.len() - 1][0]].line);
-        Err(Failure::inconclusive(anyhow!("{place}: {} begins to count again, {why}", name(most))))
+        Err(NoExecution::Unclear(format!("{place}: {} begins to count again, {why}", name(most))))
     };
 
     if let Some(other) = lives.iter().find(|lives| lives.len() != most.len()) {

@@ -2,25 +2,23 @@
 //! either order.
 use std::{cell::LazyCell, collections::HashSet};
 
-use clap::ValueEnum;
-
-use super::{
+use crate::{
     formats::{TextLine, delimiter_label, open_braces, remark_on},
     logs::{Clock, Logs, Remark},
 };
 
 /// The order of an event's two lines.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Layout {
-    /// The text is below the clock, as GoVector writes it
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Layout {
+    /// The text is below the clock, as GoVector writes it.
     ClockFirst,
-    /// The text is above the clock, as in ShiViz's default
+    /// The text is above the clock, as in ShiViz's default.
     TextFirst,
 }
 
 impl Layout {
     /// Returns the layout if the file shows where a process began.
-    pub(super) fn sure(lines: &[TextLine<'_>]) -> Option<Layout> {
+    pub(crate) fn sure(lines: &[TextLine<'_>]) -> Option<Layout> {
         let is_first_at = |index: usize| lines.get(index).is_some_and(|(_, line)| is_first_event(line));
         if is_first_at(0) && lines[0].0 == 1 || lines.iter().any(|(_, line)| is_govector_delimiter(line)) {
             return Some(Layout::ClockFirst);
@@ -37,7 +35,7 @@ impl Layout {
 
     /// Returns the layout in which both ends of a file are whole events. The other layout would need a stray
     /// line at one end, and a lost text at the other.
-    pub(super) fn likely(lines: &[TextLine<'_>], line_count: usize) -> Option<Layout> {
+    pub(crate) fn likely(lines: &[TextLine<'_>], line_count: usize) -> Option<Layout> {
         let lines = Vec::from_iter(lines.iter().filter(|(_, line)| delimiter_label(line).is_none()));
         let ((_, first), (last_number, last)) = (lines.first()?, lines.last()?);
 
@@ -64,11 +62,11 @@ impl Layout {
 }
 
 /// Returns whether the layout makes a difference.
-pub(super) fn has_clocks_and_texts(lines: &[TextLine<'_>]) -> bool {
+pub(crate) fn has_clocks_and_texts(lines: &[TextLine<'_>]) -> bool {
     lines.iter().any(|(_, line)| clock_line(line).is_some()) && lines.iter().any(|(_, line)| is_plain(line))
 }
 
-pub(super) fn read(lines: &[TextLine<'_>], layout: Layout, logs: &mut Logs) {
+pub(crate) fn read(lines: &[TextLine<'_>], layout: Layout, logs: &mut Logs) {
     let texts = find_texts(lines, layout);
     let mut is_text = vec![false; lines.len()];
     for text in texts.iter().flatten() {
@@ -187,7 +185,7 @@ fn clock_line(line: &str) -> Option<(&str, Clock)> {
     (clock.has(process) || !process.contains(char::is_whitespace)).then_some((process, clock))
 }
 
-pub(super) fn is_clock_line(line: &str) -> bool {
+pub(crate) fn is_clock_line(line: &str) -> bool {
     clock_line(line).is_some_and(|(process, clock)| clock.has(process))
 }
 

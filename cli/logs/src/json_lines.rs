@@ -9,7 +9,7 @@ use std::{
 
 use serde_json::{Deserializer, Value as Json, value::RawValue};
 
-use super::{
+use crate::{
     formats::{open_braces, remark_on, text_lines},
     logs::{Clock, Logs, NOT_A_CLOCK, Remark, name},
 };
@@ -28,7 +28,7 @@ const MAX_DEPTH: usize = 8;
 
 /// One `--field`, with a path such as `record.extra.clock`.
 #[derive(Clone, Debug)]
-pub(crate) struct Chosen {
+pub struct Chosen {
     role: String,
     path: String,
 }
@@ -36,7 +36,7 @@ pub(crate) struct Chosen {
 impl Chosen {
     /// # Errors
     /// The text is not a role and a path.
-    pub(super) fn new(text: &str) -> Result<Chosen, String> {
+    pub fn new(text: &str) -> Result<Chosen, String> {
         match text.split_once('=') {
             Some((role @ ("clock" | "process" | "text"), path)) if !path.is_empty() => {
                 Ok(Chosen { role: role.to_owned(), path: path.to_owned() })
@@ -47,7 +47,7 @@ impl Chosen {
 }
 
 /// The paths of the fields with which a file was read.
-pub(super) struct Fields {
+pub(crate) struct Fields {
     clock: String,
     process: String,
 }
@@ -76,7 +76,7 @@ enum Item<'a> {
 ///
 /// # Errors
 /// Several fields fit, and the other files have none of them. Nothing is added then.
-pub(super) fn read(
+pub(crate) fn read(
     text: &str,
     chosen: &[Chosen],
     others: &[Fields],

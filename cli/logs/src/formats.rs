@@ -3,9 +3,8 @@
 use anyhow::{anyhow, bail};
 use serde::de::IgnoredAny;
 
-use super::{
-    TraceArgs,
-    json_lines::{self, Fields},
+use crate::{
+    json_lines::{self, Chosen, Fields},
     logs::{Clock, Logs, Remark},
     pattern::Pattern,
     two_lines::{self, Layout},
@@ -18,10 +17,18 @@ const GOVECTOR_HEADERS: [&str; 2] = [
 ];
 
 /// A line that is not blank, with its number.
-pub(super) type TextLine<'a> = (usize, &'a str);
+pub(crate) type TextLine<'a> = (usize, &'a str);
 
-pub(super) struct Reader<'a> {
-    args: &'a TraceArgs,
+/// What the user has said about the format.
+#[derive(Clone, Copy)]
+pub struct Options<'a> {
+    pub regex: Option<&'a Pattern>,
+    pub fields: &'a [Chosen],
+    pub layout: Option<Layout>,
+}
+
+pub struct Reader<'a> {
+    options: Options<'a>,
     /// The layouts that the files show or suggest.
     layouts: Vec<Layout>,
     /// The fields of the JSON files that leave no doubt.
@@ -32,9 +39,9 @@ pub(super) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    pub(super) fn new(args: &TraceArgs) -> Reader<'_> {
+    pub fn new(options: Options<'_>) -> Reader<'_> {
         Reader {
-            args,
+            options,
             layouts: Vec::new(),
             sure_fields: Vec::new(),
             waiting_pairs: Vec::new(),
@@ -46,7 +53,7 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// The file begins with a regular expression that is not valid.
-    pub(super) fn read(&mut self, text: String, logs: &mut Logs) -> anyhow::Result<()> {
+    pub fn read(&mut self, text: String, logs: &mut Logs) -> anyhow::Result<()> {
         let mut lines = text_lines(&text).peekable();
         let header = lines.next_if(|(_, line)| line.contains("(?<clock>"));
 
@@ -60,7 +67,7 @@ impl Reader<'_> {
         let delimiter = delimiter.map(|(_, line)| line);
         let lines: Vec<TextLine<'_>> = lines.collect();
 
-        if let Some(pattern) = &self.args.regex {
+        if let Some(pattern) = self.options.regex {
             return pattern.read(&text, header_lines, delimiter, logs);
         }
         if let Some((number, header)) = header
@@ -72,7 +79,7 @@ impl Reader<'_> {
 
         let has_pairs = lines.iter().any(|(_, line)| two_lines::is_clock_line(line));
         if !has_pairs && lines.iter().any(|(_, line)| line.trim_start_matches('[').starts_with('{')) {
-            match json_lines::read(&text, &self.args.field, &[], logs) {
+            match json_lines::read(&text, self.options.fields, &[], logs) {
                 Ok(fields) => self.sure_fields.extend(fields),
                 Err(_) => self.waiting_json.push((logs.file, text)),
             }
@@ -81,7 +88,7 @@ impl Reader<'_> {
 
         let sure = if header.is_some() { Some(Layout::ClockFirst) } else { Layout::sure(&lines) };
         self.layouts.extend(sure);
-        match self.args.layout.or(sure) {
+        match self.options.layout.or(sure) {
             Some(layout) => two_lines::read(&lines, layout, logs),
             None if !two_lines::has_clocks_and_texts(&lines) => {
                 two_lines::read(&lines, Layout::ClockFirst, logs)
@@ -98,7 +105,7 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// The files do not agree on a layout, or do not show which field of a JSON file is meant.
-    pub(super) fn finish(self, logs: &mut Logs) -> anyhow::Result<()> {
+    pub fn finish(self, logs: &mut Logs) -> anyhow::Result<()> {
         for (file, text) in self.waiting_pairs {
             let (layout, side) =
                 match [Layout::ClockFirst, Layout::TextFirst].map(|it| self.layouts.contains(&it)) {
@@ -117,7 +124,7 @@ impl Reader<'_> {
 
         for (file, text) in self.waiting_json {
             logs.file = file;
-            json_lines::read(&text, &self.args.field, &self.sure_fields, logs)
+            json_lines::read(&text, self.options.fields, &self.sure_fields, logs)
                 .map_err(|why| anyhow!("{}: no verdict: {why}", logs.files[file]))?;
         }
         Ok(())
@@ -125,23 +132,23 @@ impl Reader<'_> {
 }
 
 /// Returns the lines that are not blank. Files that were joined have a byte order mark where each began.
-pub(super) fn text_lines(text: &str) -> impl Iterator<Item = TextLine<'_>> {
+pub(crate) fn text_lines(text: &str) -> impl Iterator<Item = TextLine<'_>> {
     let trimmed = text.lines().map(|line| line.trim_start_matches('\u{feff}').trim());
     (1..).zip(trimmed).filter(|(_, line)| !line.is_empty())
 }
 
 /// Returns the label of a line such as `=== Execution #1 ===`.
-pub(super) fn delimiter_label(line: &str) -> Option<&str> {
+pub(crate) fn delimiter_label(line: &str) -> Option<&str> {
     Some(line.strip_prefix("=== ")?.strip_suffix(" ===")?.trim())
 }
 
 /// Returns how many more braces the line opens than it closes.
-pub(super) fn open_braces(line: &str) -> isize {
+pub(crate) fn open_braces(line: &str) -> isize {
     line.matches('{').count() as isize - line.matches('}').count() as isize
 }
 
 /// Tells a line that may be a damaged event from the other output of a program.
-pub(super) fn remark_on(line: &str, why: &str) -> Remark {
+pub(crate) fn remark_on(line: &str, why: &str) -> Remark {
     if may_have_a_clock(line) { Remark::Unread(why.to_owned()) } else { Remark::Stray }
 }
 
