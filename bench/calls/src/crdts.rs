@@ -1,5 +1,5 @@
-//! The workloads. Each makes a number of updates, brings them to a second replica, and checks that the
-//! replicas are equal.
+//! The workloads of the CRDTs. Each makes a number of updates, brings them to a second replica, and checks that
+//! the replicas are equal.
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use synod_crdt::{
@@ -7,8 +7,7 @@ use synod_crdt::{
     ObservedRemoveMap, PnCounter, ProcessId, RemoveWinsSet, Rga, TwoPhaseSet, dot_store,
 };
 
-/// A name, and a function of the size.
-type Workload = (&'static str, fn(usize));
+use crate::Workload;
 
 pub const ALL: &[Workload] = &[
     ("counter", counter),
