@@ -85,9 +85,9 @@ fn an_edited_copy_of_synod_stays_out_of_the_shared_build() {
 
     let file = "synod/simulator/src/lib.rs";
     let text = read_file(&project, file);
-    write_file(&project, file, &text.replace('\n', "\r\n"));
+    write_file(&project, file, text.replace('\n', "\r\n"));
     has(&check("shared"), "Finished");
-    write_file(&project, file, &format!("{text}// An edit.\n"));
+    write_file(&project, file, format!("{text}// An edit.\n"));
     has(&check("shared"), "synod/simulator/src/lib.rs was edited");
     fs::remove_file(project.join(".cargo/config.toml")).expect("it was written");
     has(&check("alone"), "Finished");
