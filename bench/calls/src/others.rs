@@ -63,7 +63,7 @@ fn history(data_type: DataType, size: usize) -> History {
 }
 
 fn stored_history(size: usize) {
-    let text = history(DataType::Kv, size).to_jsonl();
+    let text = history(DataType::KeyValue, size).to_jsonl();
     assert_holds(&History::read(&text, &ReadOptions::default()).expect("it was just written"));
 }
 
