@@ -11,7 +11,7 @@ use crate::logs::{Event, Logs, Process, Remark, RemarkedLine};
 pub enum NoExecution {
     /// The user must choose one, or another one.
     NotChosen(String),
-    /// It is not clear which events belong together.
+    /// The logs do not show which events belong to one execution.
     Unclear(String),
 }
 

@@ -19,7 +19,7 @@ const GOVECTOR_HEADERS: [&str; 2] = [
 /// A line that is not blank, with its number.
 pub(crate) type TextLine<'a> = (usize, &'a str);
 
-/// What the user has said about the format.
+/// These options of `synod trace` state a log's format, which is otherwise detected.
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
     pub regex: Option<&'a Pattern>,

@@ -84,7 +84,7 @@ pub struct Subject {
     pub validate_node_settings: fn(&Json, u32) -> Result<(), String>,
     /// How many nodes must be up to serve, if the settings decide that.
     pub nodes_needed_to_serve: fn(&Json) -> Option<u32>,
-    /// The same for the settings that the seed draws, which then need no conversion to JSON.
+    /// Returns `nodes_needed_to_serve` for the settings that the seed draws, without converting them to JSON.
     pub nodes_needed_by_seed: fn(&Config) -> Option<u32>,
 
     /// Runs a seed of a sweep, with these settings of the nodes, or those that it draws.

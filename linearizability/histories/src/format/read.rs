@@ -81,7 +81,7 @@ impl Format {
             return Format::Jsonl;
         }
 
-        // What remains is EDN. Only Porcupine's events have a `:key`.
+        // Any other text is read as EDN, in which only Porcupine's events have a `:key`.
         let is_event = |line: &&str| line.contains(":process") || line.contains(":client ");
         let first = start.lines().take(1_000).find(is_event).unwrap_or_default();
         if first.contains(":key ") && first.contains(":f ") {
