@@ -36,18 +36,18 @@ pub fn check(
         holds &= is_right;
         let result = match grade.failed().map(|(_, feedback)| feedback.steps).max() {
             Some(steps) if is_mistake => format!("explained in at most {steps} steps"),
-            _ => format!("{} of {}", grade.points, grade.of),
+            _ => format!("{} of {}", grade.points.unwrap_or(0), grade.of),
         };
         let row = format!("{} {}: {claim} ({result})\n", mark(is_right), lab.name);
         print(&if shows_all || !is_right { row + &Format::Text.write(&[grade]) } else { row })
     };
-    expect("the reference gets all points", Bodies::Reference, lab, &|grade| grade.points == grade.of)?;
+    expect("the reference gets all points", Bodies::Reference, lab, &Grade::is_full)?;
     let todo_panic = format!("not yet implemented: {TODO_PREFIX}");
     expect("`todo!` gets none, and the first part says what to write", Bodies::Todo, lab, &|grade| {
-        grade.points == 0 && grade.failed().any(|(_, feedback)| feedback.text.contains(&todo_panic))
+        grade.points == Some(0) && grade.failed().any(|(_, feedback)| feedback.text.contains(&todo_panic))
     })?;
     expect("empty bodies get none", Bodies::Empty, lab, &|grade| {
-        grade.points == 0 && grade.problem.is_none()
+        grade.points == Some(0) && grade.problem.is_none()
     })?;
     for mistake in lab.all_mistakes() {
         let claim = format!("\"{}\" loses {}", mistake.name, mistake.loses.join(", "));

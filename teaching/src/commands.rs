@@ -9,22 +9,25 @@ use std::{
 use clap::{Args, Subcommand, value_parser};
 use synod_teaching_sources::{git_url, is_vacant, workspace_note};
 
-use self::student::{hint, play, status};
+use self::{
+    grade::{GradeArgs, grade},
+    student::{hint, play, status},
+};
 use crate::{
-    Checkout, Desk, DeskOptions, Error, Format, Grade, Lab, Limits, Mutation, Project, Result, Submission,
-    check,
+    Checkout, DeskOptions, Error, Lab, Limits, Mutation, Project, Result, check,
     export::{EXAMPLES, ExportArgs, export},
+    gradebook::{self, GradebookArgs, gradebook},
     grader::SECRET,
     mutate,
     open_labs::{self, Grader, Language},
     project::SOLUTION,
     record::record,
-    submission::projects_in,
 };
 use synod_cli_shell::terminal::Escaping;
 
 pub(crate) mod standalone;
 mod student;
+mod grade;
 
 /// The arguments of `synod lab`.
 #[derive(Debug, Args)]
@@ -98,6 +101,10 @@ enum LabCommand {
     },
     /// Grade submissions. This runs their code, so use a sandbox (docs/grading.md)
     Grade(GradeArgs),
+    /// Grade a class's export from Canvas or Moodle, and write the gradebook's import and each student's
+    /// feedback. This runs their code, so use a sandbox (docs/grading.md)
+    #[command(after_help = gradebook::EXAMPLES)]
+    Gradebook(GradebookArgs),
     /// Self-test labs: the reference solution gets all points, an empty one none, and typical mistakes lose
     /// the expected parts
     Check {
@@ -142,27 +149,20 @@ enum LabCommand {
 /// The judge of the open labs, for a program that links it. The error says what is wrong with the arguments.
 type Judge = fn(Vec<OsString>) -> std::result::Result<(), String>;
 
+/// The parts that are graded, and their points.
 #[derive(Debug, Args)]
-struct GradeArgs {
-    /// One directory, zip file or Rust file per submission; for an open lab, a directory
-    #[arg(value_name = "DIR", required = true)]
-    folders: Vec<PathBuf>,
-    /// The lab [default: the one that most submissions name]
-    #[arg(long, value_name = "NAME")]
-    lab: Option<String>,
+pub(crate) struct RubricArgs {
     /// Grade only the parts that have this word in their names, such as a milestone, and those that they
     /// need; may be repeated
     #[arg(long = "part", value_name = "WORD")]
-    parts: Vec<String>,
-    /// The output format
-    #[arg(long, value_enum, default_value_t = Format::Text)]
-    format: Format,
-    #[command(flatten)]
-    desk: DeskArgs,
+    pub(crate) parts: Vec<String>,
+    /// Give the parts the points of this course plan (docs/teaching.md)
+    #[arg(long, value_name = "FILE")]
+    pub(crate) plan: Option<String>,
 }
 
 #[derive(Debug, Args)]
-struct DeskArgs {
+pub(crate) struct DeskArgs {
     /// Also test with secret seeds, derived from this text [default: the environment variable SYNOD_SECRET]
     #[arg(long, value_name = "TEXT")]
     secret: Option<String>,
@@ -184,7 +184,7 @@ struct DeskArgs {
 }
 
 impl DeskArgs {
-    fn options(&self, checkout: &Checkout) -> Result<DeskOptions> {
+    pub(crate) fn options(&self, checkout: &Checkout) -> Result<DeskOptions> {
         Ok(DeskOptions {
             folder: self.desk.clone().unwrap_or_else(|| checkout.build_dir()),
             secret: secret(self.secret.as_deref())?,
@@ -261,6 +261,7 @@ impl LabArgs {
                 print(&hint(checkout, lab.as_deref(), part.clone(), *level)?)?
             }
             LabCommand::Grade(args) => return grade(checkout, args, has_judge, &mut print),
+            LabCommand::Gradebook(args) => return gradebook(checkout, args, has_judge, &mut print),
             LabCommand::Check { names, verbose, desk } => {
                 let options = desk.options(checkout)?;
                 return each(checkout, names, checkout.all_labs()?, |lab| match lab.is_open {
@@ -350,76 +351,4 @@ The first build takes a few minutes. Its first test fails, and says what to writ
 /// Quotes a path as one shell argument.
 pub(crate) fn word(path: &Path) -> String {
     synod_cli_shell::quote(&path.to_string_lossy()).into_owned()
-}
-
-fn grade(
-    checkout: &Checkout,
-    args: &GradeArgs,
-    has_judge: bool,
-    print: &mut dyn FnMut(&str) -> Result,
-) -> Result<bool> {
-    let GradeArgs { folders, lab, parts, format, desk } = args;
-    let folders: Vec<_> =
-        folders.iter().flat_map(|folder| synod_cli_shell::expand_wildcards(folder)).collect();
-    if *format == Format::Gradescope && folders.len() > 1 {
-        return Err(Error::Usage("--format gradescope is for one submission; csv and json take many".into()));
-    }
-    if let Some(missing) = folders.iter().find(|folder| folder.symlink_metadata().is_err()) {
-        return Err(Error::Usage(format!(
-            "{} is neither a folder nor a file; name the folder or the file of each submission",
-            missing.display()
-        )));
-    }
-    // One level down is the project of an exported repository. Several projects there may as well be a whole
-    // class.
-    let only = |folder: &PathBuf| <[_; 1]>::try_from(projects_in(folder, 1)).ok().map(|[(_, lab)]| lab);
-    let mut claimed: Vec<String> = folders.iter().filter_map(only).collect();
-    claimed.retain(|name| checkout.lab(name).is_ok());
-    let of_most =
-        claimed.iter().find(|name| 2 * claimed.iter().filter(|other| other == name).count() > claimed.len());
-    let name = lab.as_ref().or(of_most);
-    let name = name.ok_or_else(|| {
-        Error::Usage("it is not clear which lab to grade; say which: --lab NAME. For a folder of submissions, write FOLDER/*".into())
-    })?;
-    let lab = checkout.lab(name)?;
-    let graded = lab.only(parts, true)?;
-    let options = desk.options(checkout)?;
-    // Progress goes to stderr, and grading continues if stderr is closed.
-    let wait = if lab.is_open && checkout.is_installed { "" } else { "; the first time takes minutes" };
-    let _ = writeln!(Escaping(io::stderr()), "building {name} in {}{wait}", options.folder.display());
-    let grade_all = |grade: &dyn Fn(&Path) -> Result<Grade>| {
-        let one = |(folder, nth): (&PathBuf, usize)| {
-            let _ = writeln!(Escaping(io::stderr()), "[{nth}/{}] {}", folders.len(), folder.display());
-            grade(folder)
-        };
-        folders.iter().zip(1..).map(one).collect::<Result<Vec<Grade>>>()
-    };
-    let (grades, no_kills) = if lab.is_open {
-        // A repository may have the projects of several labs.
-        let project = |folder: &Path| {
-            let own = projects_in(folder, 3).into_iter().filter(|(_, claimed)| claimed == name);
-            <[_; 1]>::try_from(own.collect::<Vec<_>>()).map_or(folder.to_owned(), |[(project, _)]| project)
-        };
-        open_labs::check_tools(&folders.iter().map(|folder| project(folder)).collect::<Vec<_>>())?;
-        let grader = Grader::open(checkout, &graded, &options, has_judge)?;
-        let grades = grade_all(&|folder| {
-            Ok(Grade {
-                submission: folder.display().to_string(),
-                ..grader.grade(&project(folder), None, &|_| {})?
-            })
-        })?;
-        (grades, grader.kills.check())
-    } else {
-        let project = Project::cut(checkout, &lab)?;
-        let desk = Desk::open(&project, &options)?;
-        let grades = grade_all(&|folder| desk.grade_parts(&Submission::read(folder, &project), &graded))?;
-        (grades, desk.kills.check())
-    };
-    // Gradescope publishes a grade unread. In the other formats the feedback names the signal, and the rest
-    // of a class keeps its grades.
-    if *format == Format::Gradescope {
-        no_kills?;
-    }
-    print(&format.write(&grades))?;
-    Ok(grades.iter().all(|grade| grade.points == grade.of))
 }

@@ -8,31 +8,30 @@ use std::{
 use clap::Args;
 
 pub(crate) use self::program::LABS;
-use self::{
-    gradescope::Assignment,
-    plans::{Plans, Week},
-    repository::Repository,
-};
+use self::{gradescope::Assignment, repository::Repository};
 use crate::{
     Checkout, Error, Lab, Result,
     commands::{check_vacant, secret, word},
+    formats::Reveal,
     giveaways::Giveaways,
     open_labs::Language,
+    plan::{Plan, Plans, Week},
 };
 
-mod plans;
 mod repository;
 mod weeks;
 mod github;
 mod program;
 mod leaks;
 mod gradescope;
-mod archive;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
   # Export the labs of a course plan
   synod lab export --plan thirteen-weeks --out class
+
+  # Export your own plan, with its weeks and its points
+  synod lab export --plan course.toml --out class
 
   # Export two labs, and write their autograders into staff/
   synod lab export ping swim --out class --gradescope staff
@@ -46,8 +45,8 @@ pub(crate) struct ExportArgs {
     #[arg(value_name = "LAB", required_unless_present = "plan")]
     labs: Vec<String>,
     /// The labs of a course plan, besides those that are named: thirteen-weeks, four-weeks,
-    /// paxos-four-weeks or weekend
-    #[arg(long, value_name = "NAME")]
+    /// paxos-four-weeks, weekend, or a .toml file with your own labs, weeks and points
+    #[arg(long, value_name = "NAME|FILE")]
     plan: Option<String>,
     /// A new or empty directory for the students' repository
     #[arg(long, short, value_name = "DIR", required_unless_present = "gradescope")]
@@ -76,6 +75,9 @@ pub(crate) struct ExportArgs {
     /// the environment variable SYNOD_SECRET]
     #[arg(long, value_name = "TEXT", requires = "gradescope")]
     secret: Option<String>,
+    /// With --gradescope: when students see the results of the secret seeds, and their total
+    #[arg(long, value_name = "WHEN", value_enum, default_value_t, requires = "gradescope")]
+    reveal_secret: Reveal,
 }
 
 fn url(url: &str) -> std::result::Result<String, &'static str> {
@@ -112,8 +114,9 @@ impl Options<'_> {
 /// written.
 pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
     args.out.as_deref().map_or(Ok(()), check_vacant)?;
-    let plans = Plans::read(checkout)?;
-    let labs = chosen_labs(checkout, args, &plans)?;
+    let plan = Plan::of(checkout, args.plan.as_deref())?;
+    weeks::check(checkout, &plan.weeks)?;
+    let labs = chosen_labs(checkout, args, &plan)?;
     let has_open = labs.iter().any(|lab| lab.is_open);
     if !has_open && args.language.is_some_and(|language| language != Language::Rust) {
         return Err(Error::Usage(
@@ -125,11 +128,16 @@ pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
         language: args.language.unwrap_or(Language::Python),
         wheel: args.wheel.as_deref().filter(|_| has_open),
         book: args.book.as_deref(),
-        weeks: args.plan.as_deref().map_or(&[], |plan| plans.weeks(plan)),
+        weeks: &plan.weeks,
     };
     let secret = if args.gradescope.is_some() { secret(args.secret.as_deref())? } else { None };
-    let assignment =
-        |lab| Assignment { lab, parts: &args.parts, secret: secret.as_deref(), language: options.language };
+    let assignment = |lab| Assignment {
+        lab,
+        parts: &args.parts,
+        secret: secret.as_deref(),
+        reveal: args.reveal_secret,
+        language: options.language,
+    };
     let assignments: Vec<Assignment<'_>> = labs.iter().map(assignment).collect();
     if let Some(folder) = &args.gradescope {
         check_assignments(&assignments, folder, args.out.as_deref())?;
@@ -137,7 +145,7 @@ pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
     let mut notes = Vec::new();
     if let Some(out) = &args.out {
         let giveaways = Giveaways::read(checkout)?;
-        leaks::check_crates(&labs, &giveaways, &plans)?;
+        leaks::check_crates(&labs, &giveaways, &Plans::read(checkout)?)?;
         let repository = Repository::new(checkout, &labs, &options)?;
         leaks::check_files(checkout, &repository, &giveaways)?;
         repository.write(checkout, out, &options)?;
@@ -150,9 +158,10 @@ pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
 }
 
 /// Returns the labs of the plan in its order, and then the other named ones in the order of `list`.
-fn chosen_labs(checkout: &Checkout, args: &ExportArgs, plans: &Plans) -> Result<Vec<Lab>> {
-    let read = |names: &[String]| names.iter().map(|name| checkout.lab(name)).collect::<Result<Vec<Lab>>>();
-    let planned = read(args.plan.as_deref().map_or(Ok(&[][..]), |plan| plans.labs(plan))?)?;
+fn chosen_labs(checkout: &Checkout, args: &ExportArgs, plan: &Plan) -> Result<Vec<Lab>> {
+    let read =
+        |names: &[String]| names.iter().map(|name| plan.lab(checkout, name)).collect::<Result<Vec<Lab>>>();
+    let planned = read(&plan.labs)?;
     let mut named = read(&args.labs)?;
     named.sort_by_key(|lab| (lab.order, lab.name.clone()));
     let mut labs: Vec<Lab> = Vec::new();
@@ -160,6 +169,11 @@ fn chosen_labs(checkout: &Checkout, args: &ExportArgs, plans: &Plans) -> Result<
         if labs.iter().all(|earlier| earlier.name != lab.name) {
             labs.push(lab);
         }
+    }
+    if labs.is_empty() {
+        return Err(Error::Usage(
+            "the plan has no labs; name some, or add a line such as labs = [\"ping\"]".into(),
+        ));
     }
     Ok(labs)
 }

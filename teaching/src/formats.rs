@@ -2,7 +2,7 @@
 use clap::ValueEnum;
 use serde_json::json;
 
-use crate::{Grade, Scored};
+use crate::{Grade, Scored, grade::WITH_SECRET};
 
 /// How grades are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -19,30 +19,67 @@ pub enum Format {
     Gradescope,
 }
 
+/// When Gradescope shows students the results of the secret seeds.
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+pub(crate) enum Reveal {
+    /// When you publish the grades
+    #[default]
+    AfterPublished,
+    /// When the assignment's due date has passed
+    AfterDueDate,
+    /// With each upload, so students can upload again until the secret seeds pass
+    AtOnce,
+}
+
 impl Format {
     /// Writes the grades of one lab.
     pub fn write(self, grades: &[Grade]) -> String {
+        let rows: String = (1..=grades.len()).map(|count| self.latest(&grades[..count])).collect();
+        rows + &self.end(grades)
+    }
+
+    /// Writes what can be printed as soon as the last of these grades is known.
+    pub(crate) fn latest(self, grades: &[Grade]) -> String {
+        let Some((grade, earlier)) = grades.split_last() else { return String::new() };
         match self {
-            Format::Text if grades.len() == 1 => text(&grades[0]),
-            Format::Text => {
-                grades.iter().map(|grade| text(grade) + "\n").collect::<String>() + &table(grades)
+            Format::Text if earlier.is_empty() => text(grade),
+            Format::Text => format!("\n{}", text(grade)),
+            Format::Csv => {
+                let line = |first: &str, rest| csv_line([vec![first.to_owned()], rest].concat());
+                let header =
+                    line("submission", csv_header(grade.parts.iter().map(|part| part.name.as_str())));
+                let row = line(&grade.submission, csv_cells(grade));
+                if earlier.is_empty() { header + &row } else { row }
             }
+            Format::Json | Format::Junit | Format::Gradescope => String::new(),
+        }
+    }
+
+    /// Writes what needs all grades.
+    pub(crate) fn end(self, grades: &[Grade]) -> String {
+        match self {
+            Format::Text if grades.len() > 1 => format!("\n{}", table(grades)),
+            Format::Text | Format::Csv => String::new(),
             Format::Json => format!("{:#}\n", json!(grades)),
             Format::Junit => junit(grades),
-            Format::Csv => csv(grades),
-            Format::Gradescope => grades.iter().map(gradescope).collect(),
+            Format::Gradescope => grades.iter().map(|grade| gradescope(grade, Reveal::default())).collect(),
         }
     }
 }
 
+/// A grade without points has an empty text for them.
+fn points(grade: &Grade) -> String {
+    grade.points.map(|points| points.to_string()).unwrap_or_default()
+}
+
 fn text(grade: &Grade) -> String {
-    let Grade { submission, lab, points, of, .. } = grade;
+    let Grade { submission, lab, of, .. } = grade;
+    let result = grade.points.map_or("not graded".to_owned(), |points| format!("{points} of {of} points"));
     let indented = |text: &str, by: &str| -> String {
         text.lines().map(|line| format!("{by}{line}").trim_end().to_owned() + "\n").collect()
     };
-    let mut text =
-        format!("{submission}: {points} of {of} points in {lab}\n") + &indented(&remarks(grade), "  ");
-    for Scored { name, points, of, judged, story: feedback } in
+    let mut text = format!("{submission}: {result} in {lab}\n") + &indented(&remarks(grade), "  ");
+    for Scored { name, points, of, judged, story: feedback, .. } in
         grade.parts.iter().filter(|_| grade.problem.is_none())
     {
         let row = format!("{name:<44} {points:>3} of {of}");
@@ -61,10 +98,18 @@ fn remarks(grade: &Grade) -> String {
     grade.problem.iter().cloned().chain(notes).collect::<Vec<_>>().join("\n")
 }
 
-/// Returns the first line of why a submission lost points.
-fn first_loss(grade: &Grade) -> &str {
-    let why = grade.problem.as_deref().or_else(|| grade.failed().next().map(|(name, _)| name));
-    why.and_then(|why| why.lines().next()).unwrap_or_default().trim_end_matches(':')
+/// Says in one line why a submission lost points.
+fn first_loss(grade: &Grade) -> String {
+    if let Some(problem) = &grade.problem {
+        // A first line that ends with a colon is followed by the compiler's error.
+        let lines = if problem.lines().next().is_some_and(|line| line.ends_with(':')) { 2 } else { 1 };
+        return problem.lines().take(lines).collect::<Vec<_>>().join(" ");
+    }
+    match grade.parts.iter().find(|part| part.story.is_some()) {
+        Some(part) if part.by_secret => format!("{}, with a secret seed", part.name),
+        Some(part) => part.name.clone(),
+        None => String::new(),
+    }
 }
 
 /// Formats an overview of the class. Its columns are numbered, because the names of the parts are long.
@@ -76,8 +121,9 @@ fn table(grades: &[Grade]) -> String {
     let mut text =
         format!("{:width$}{}  total  first loss\n", "submission", cells(&mut (1..).take(first.parts.len())));
     for grade in grades {
-        let points = cells(&mut grade.parts.iter().map(|part| part.points));
-        let row = format!("{:width$}{points}{:>7}  {}", grade.submission, grade.points, first_loss(grade));
+        let parts = cells(&mut grade.parts.iter().map(|part| part.points));
+        let parts = if grade.points.is_some() { parts } else { " ".repeat(parts.len()) };
+        let row = format!("{:width$}{parts}{:>7}  {}", grade.submission, points(grade), first_loss(grade));
         text += &format!("{}\n", row.trim_end());
     }
     text += "\n";
@@ -88,21 +134,34 @@ fn table(grades: &[Grade]) -> String {
     text
 }
 
-fn csv(grades: &[Grade]) -> String {
-    let cell = |text: &str| {
-        // A spreadsheet would run a cell that begins like a formula, and students name their folders.
-        let guard = if text.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" };
-        format!("\"{guard}{}\"", text.replace('"', "\"\""))
-    };
-    let names = grades.iter().take(1).flat_map(|grade| &grade.parts).map(|part| format!("{},", part.name));
-    let mut text = format!("submission,lab,points,of,{}first_loss,notes\n", names.collect::<String>());
-    for grade @ Grade { submission, lab, points, of, notes, parts, .. } in grades {
-        let parts: String = parts.iter().map(|part| format!("{},", part.points)).collect();
-        let loss = cell(first_loss(grade));
-        let notes = cell(&notes.join("; "));
-        text += &format!("{},{lab},{points},{of},{parts}{loss},{notes}\n", cell(submission));
+/// Returns the names of the columns that [`csv_cells`] fills.
+pub(crate) fn csv_header<'a>(parts: impl Iterator<Item = &'a str>) -> Vec<String> {
+    ["lab", "points", "of"]
+        .into_iter()
+        .chain(parts)
+        .chain(["first_loss", "notes"])
+        .map(String::from)
+        .collect()
+}
+
+pub(crate) fn csv_cells(grade: &Grade) -> Vec<String> {
+    let mut cells = vec![grade.lab.clone(), points(grade), grade.of.to_string()];
+    for part in &grade.parts {
+        cells.push(if grade.points.is_some() { part.points.to_string() } else { String::new() });
     }
-    text
+    cells.extend([first_loss(grade), grade.notes.join("; ")]);
+    cells
+}
+
+pub(crate) fn csv_line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    // A spreadsheet would run a cell that begins like a formula, and students choose some of these texts.
+    let guarded = |cell: &str| {
+        let is_formula = cell.len() > 1 && cell.starts_with(['=', '+', '-', '@', '\t', '\r']);
+        format!("{}{cell}", if is_formula { "'" } else { "" })
+    };
+    let mut writer = csv::Writer::from_writer(Vec::new());
+    writer.write_record(cells.into_iter().map(|cell| guarded(cell.as_ref()))).expect("memory takes a record");
+    String::from_utf8_lossy(&writer.into_inner().expect("memory takes a record")).into_owned()
 }
 
 fn junit(grades: &[Grade]) -> String {
@@ -112,7 +171,8 @@ fn junit(grades: &[Grade]) -> String {
         text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
     };
     let mut text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n".to_owned();
-    for grade @ Grade { lab, points, of, parts, .. } in grades {
+    for grade @ Grade { lab, of, parts, .. } in grades {
+        let points = points(grade);
         let name = escaped(&grade.submission);
         let tests = parts.len();
         let failures = parts.iter().filter(|part| part.story.is_some()).count();
@@ -138,19 +198,51 @@ fn junit(grades: &[Grade]) -> String {
     text + "</testsuites>\n"
 }
 
-fn gradescope(grade: &Grade) -> String {
-    let test = |Scored { name, points, of, story: feedback, .. }: &Scored| {
-        json!({
-            "name": name,
-            "score": points,
-            "max_score": of,
-            "status": if feedback.is_none() { "passed" } else { "failed" },
-            "output": feedback.as_ref().map_or("", |feedback| &feedback.text),
-            "output_format": "text",
-        })
+/// Writes the results for Gradescope. All that a student sees at once is the same with every secret. One
+/// further test has the losses to the secret seeds, and Gradescope hides the total until it shows that test.
+pub(crate) fn gradescope(grade: &Grade, reveal: Reveal) -> String {
+    let test = |name: &str, score: i64, of: u32, output: &str, has_passed: bool| {
+        let status = if has_passed { "passed" } else { "failed" };
+        json!({ "name": name, "score": score, "max_score": of, "status": status, "output": output, "output_format": "text" })
     };
-    let tests: Vec<_> = grade.parts.iter().map(test).collect();
+
+    let mut tests = Vec::new();
+    let mut secret_losses = Vec::new();
+    let mut lost = 0;
+    for Scored { name, of, by_secret, story, .. } in &grade.parts {
+        match story {
+            Some(feedback) if !by_secret => tests.push(test(name, 0, *of, &feedback.text, false)),
+            _ => tests.push(test(name, i64::from(*of), *of, "", true)),
+        }
+        if let Some(feedback) = story.as_ref().filter(|_| *by_secret) {
+            secret_losses.push(format!("{name} loses its {of} points.\n{}", feedback.text));
+            lost += i64::from(*of);
+        }
+    }
+
+    let (secret_notes, notes): (Vec<_>, _) =
+        grade.notes.iter().cloned().partition(|it| it.starts_with(WITH_SECRET));
+    let mut output = remarks(&Grade { notes, ..grade.clone() });
+    if grade.points.is_none() {
+        output = format!("Nothing was graded, so upload again: {output}");
+    } else if grade.has_secret && grade.problem.is_none() {
+        let has_passed = secret_losses.is_empty();
+        let feedback = [secret_losses, secret_notes].concat().join("\n\n");
+        let mut secret = test("the same parts with secret seeds", -lost, 0, &feedback, has_passed);
+        secret["visibility"] = match reveal {
+            Reveal::AfterPublished => "after_published",
+            Reveal::AfterDueDate => "after_due_date",
+            Reveal::AtOnce => "visible",
+        }
+        .into();
+        tests.push(secret);
+        output +=
+            "\nThese parts were tested with the seeds that you have. Secret seeds can cost further points.";
+    }
+
+    // Gradescope needs a number, also for a submission that was not graded.
+    let score = grade.points.unwrap_or(0);
     let results =
-        json!({ "score": grade.points, "output": remarks(grade), "output_format": "text", "tests": tests });
+        json!({ "score": score, "output": output.trim_start(), "output_format": "text", "tests": tests });
     format!("{results:#}\n")
 }

@@ -6,12 +6,14 @@ use std::{
     ops::Range,
     path::{Path, PathBuf},
     process::Command,
+    sync::{Mutex, PoisonError},
 };
 
 use serde_json::Value as Json;
 
 use crate::{
     Bodies, Error, Grade, Lab, Limits, Part, Project, Result, Scored, Story, Submission,
+    grade::Problem,
     kills::{Kills, build_was_killed, was_killed},
     limits::{self, Ended},
     manifests::{LIBRARY, digest},
@@ -25,7 +27,7 @@ pub struct DeskOptions {
     pub folder: PathBuf,
     /// With a secret, each part is checked a second time, with seeds that are derived from it.
     pub secret: Option<String>,
-    /// Threads of a sweep; `None`: one per core.
+    /// The number of threads; `None`: one per core.
     pub jobs: Option<u16>,
     pub release: bool,
     /// The limits for each part.
@@ -64,7 +66,8 @@ pub struct Desk<'a> {
     options: DeskOptions,
     /// The compiler's warnings for the project as a student gets it.
     pub warnings: Vec<String>,
-    pub(crate) kills: Kills,
+    /// All submissions are built in one project, so they take turns.
+    building: Mutex<()>,
     /// Another grader in the same build directory waits for this lock.
     _lock: File,
 }
@@ -94,7 +97,7 @@ impl<'a> Desk<'a> {
         let lock =
             File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;
         let options = DeskOptions { folder, ..options.clone() };
-        let mut desk = Desk { project, options, warnings: Vec::new(), kills: Kills::default(), _lock: lock };
+        let mut desk = Desk { project, options, warnings: Vec::new(), building: Mutex::new(()), _lock: lock };
         project.write_for_grading(&desk.folder())?;
         let built = desk.build(&project.solution(Bodies::Todo)?, Command::new(cargo()))?;
         if built.program.is_none() {
@@ -119,31 +122,42 @@ impl<'a> Desk<'a> {
     /// Grades only the parts of `lab`, which are some of the project's.
     #[doc(hidden)]
     pub fn grade_parts(&self, submission: &Submission, lab: &Lab) -> Result<Grade> {
-        self.write_module(submission.module.as_deref())?;
-        let program = match &submission.solution {
-            Ok(solution) => self.program(solution)?,
-            Err(why) => Err(why.clone()),
-        };
-        let parts = Scored::all(lab, program.is_ok(), &mut |part| match &program {
-            Ok(program) => self.judge(program, part),
-            Err(_) => Ok(None),
-        })?;
-        Ok(Grade {
-            submission: submission.name.clone(),
-            lab: lab.name.clone(),
-            points: parts.iter().map(|part| part.points).sum(),
-            of: lab.points(),
-            problem: program.err(),
-            notes: submission.notes.clone(),
-            parts,
-        })
+        self.grade_on(0, submission, lab)
     }
 
-    /// Writes a TLA+ module into the project, if the lab has one. Without a text, the starter replaces the
-    /// previous submission's module.
-    pub(crate) fn write_module(&self, text: Option<&str>) -> Result {
+    /// Does the same on one of several threads, each of which has its own number.
+    pub(crate) fn grade_on(&self, worker: usize, submission: &Submission, lab: &Lab) -> Result<Grade> {
+        let folder = self.folder().join(format!("worker-{worker}"));
+        fs::create_dir_all(folder.join("src")).map_err(Error::at(&folder))?;
+        self.write_module(&folder, submission.module.as_deref())?;
+
+        let kills = Kills::default();
+        let program = match &submission.solution {
+            Ok(solution) => self.program(solution, &folder, &kills)?.map_err(Problem::Refused),
+            Err(problem) => Err(problem.clone()),
+        };
+        let checked = match program {
+            Ok(program) => {
+                let judge = &mut |part: &Part, first_seed| self.judge(&program, part, first_seed, &kills);
+                Ok(Scored::all(lab, &self.options.first_seeds(), judge)?)
+            }
+            Err(problem) => Err(problem),
+        };
+
+        let grade = Grade {
+            submission: submission.name.clone(),
+            has_secret: self.options.secret.is_some(),
+            notes: submission.notes.clone(),
+            ..Grade::new(lab, checked)
+        };
+        Ok(kills.apply_to(grade, lab))
+    }
+
+    /// Writes a TLA+ module into the folder in which the judge runs, if the lab has one. Without a text, the
+    /// starter replaces the previous submission's module.
+    pub(crate) fn write_module(&self, folder: &Path, text: Option<&str>) -> Result {
         let Some(spec) = &self.project.spec else { return Ok(()) };
-        let path = self.folder().join(&spec.path);
+        let path = folder.join(&spec.path);
         fs::write(&path, text.unwrap_or(&spec.starter)).map_err(Error::at(&path))
     }
 
@@ -151,18 +165,30 @@ impl<'a> Desk<'a> {
         self.options.folder.join(&self.project.lab.name)
     }
 
-    /// Returns the program that checks this solution, or why there is none.
-    fn program(&self, solution: &str) -> Result<std::result::Result<PathBuf, String>> {
+    /// Builds the program that checks this solution, and moves it into `folder`. Returns its path, or why
+    /// there is none.
+    fn program(
+        &self,
+        solution: &str,
+        folder: &Path,
+        kills: &Kills,
+    ) -> Result<std::result::Result<PathBuf, String>> {
+        let _turn = self.building.lock().unwrap_or_else(PoisonError::into_inner);
         let mut command = BUILD_LIMITS.command(cargo());
         command.arg("--offline");
         let Built { program, errors, ended, .. } = self.build(solution, command)?;
-        let is_killed = build_was_killed(&ended);
-        self.kills.note(is_killed);
-        Ok(program.ok_or_else(|| match errors.is_empty() {
-            _ if is_killed => "the compiler was killed (SIGKILL)".to_owned(),
-            true => format!("the compiler did not finish: {}", BUILD_LIMITS.why(&ended)),
-            false => self.shown(&format!("it does not compile:\n{}", errors[..errors.len().min(3)].concat())),
-        }))
+        kills.note(build_was_killed(&ended));
+
+        let Some(built) = program else {
+            return Ok(Err(if errors.is_empty() {
+                format!("the compiler did not finish: {}", BUILD_LIMITS.why(&ended))
+            } else {
+                self.shown(&format!("it does not compile:\n{}", errors[..errors.len().min(3)].concat()))
+            }));
+        };
+        let moved = folder.join(format!("judge{}", env::consts::EXE_SUFFIX));
+        fs::rename(&built, &moved).map_err(Error::at(&built))?;
+        Ok(Ok(moved))
     }
 
     /// Writes the solution into the project, and compiles the lab's test program with this Cargo command.
@@ -210,27 +236,23 @@ impl<'a> Desk<'a> {
         })
     }
 
-    /// Checks a part with the public seeds and then with the secret ones, each time in a process of its own.
-    fn judge(&self, program: &Path, part: &Part) -> Result<Option<Story>> {
+    /// Checks a part in a process of its own, which runs in the program's folder.
+    fn judge(&self, program: &Path, part: &Part, first_seed: u64, kills: &Kills) -> Result<Option<Story>> {
         let DeskOptions { jobs, limits, .. } = &self.options;
-        for first_seed in self.options.first_seeds() {
-            let mut command = limits.command(program);
-            command.args(["--grade", &part.name]).current_dir(self.folder()).env_clear();
-            let jobs = jobs.map_or("all".to_owned(), |jobs| jobs.to_string());
-            let ended = limits::run(&mut command, &format!("{first_seed} {jobs}\n"))?;
-            self.kills.note(was_killed(ended.status));
-            // The program prints `null` for a pass, or else the feedback. Any other ending means that it
-            // crashed or hit a limit.
-            match serde_json::from_str::<Option<Story>>(&ended.stdout).ok().filter(|_| ended.status.success())
-            {
-                Some(None) => {}
-                Some(Some(feedback)) => {
-                    return Ok(Some(Story { text: self.shown(&feedback.text), ..feedback }));
-                }
-                None => return Ok(Some(limits.why(&ended).into())),
-            }
-        }
-        Ok(None)
+        let mut command = limits.command(program);
+        command.args(["--grade", &part.name]).current_dir(program.parent().unwrap_or(program)).env_clear();
+        let jobs = jobs.map_or("all".to_owned(), |jobs| jobs.to_string());
+        let ended = limits::run(&mut command, &format!("{first_seed} {jobs} {}\n", limits.seconds))?;
+        kills.note(was_killed(ended.status));
+
+        // The program prints `null` for a pass. It prints a violation as soon as it has found one, and again
+        // with its diagram, so a limit that ends the search for a short run leaves the violation.
+        let mut verdicts = ended.stdout.lines().rev().map(serde_json::from_str::<Option<Story>>);
+        Ok(match verdicts.find_map(std::result::Result::ok) {
+            Some(None) if ended.status.success() => None,
+            Some(Some(feedback)) => Some(Story { text: self.shown(&feedback.text), ..feedback }),
+            _ => Some(limits.why(&ended).into()),
+        })
     }
 
     fn shown(&self, text: &str) -> String {
@@ -272,7 +294,7 @@ mod tests {
 
     /// This judge lets the public seeds pass, and reports any other first seed as its feedback.
     const JUDGE: &str = r#"#!/bin/sh
-read -r seed jobs
+read -r seed rest
 if [ "$seed" = 0 ]; then echo null; else echo "{\"text\": \"$seed\", \"steps\": 1}"; fi
 "#;
 
@@ -293,10 +315,11 @@ if [ "$seed" = 0 ]; then echo null; else echo "{\"text\": \"$seed\", \"steps\": 
                 project: &project,
                 options,
                 warnings: Vec::new(),
-                kills: Kills::default(),
+                building: Mutex::new(()),
                 _lock: File::open(&program).unwrap(),
             };
-            desk.judge(&program, &project.lab.parts[0]).unwrap().map(|feedback| feedback.text)
+            let judge = |seed| desk.judge(&program, &project.lab.parts[0], seed, &Kills::default()).unwrap();
+            desk.options.first_seeds().into_iter().find_map(judge).map(|feedback| feedback.text)
         });
         // Pinned, because a regrade with a later version must use the same seeds.
         let pinned =

@@ -1,223 +1,272 @@
-//! Finds the solution in what a learning platform exports: nested folders, zip files and renamed files.
+//! Reads what a student has handed in: a folder, an archive or a single file.
+//!
+//! Each form becomes the same list of files in memory, so that packing cannot change a grade. Nothing is
+//! extracted, so no name in an archive is ever used as a path.
 use std::{
-    collections::VecDeque,
+    collections::{BTreeMap, VecDeque},
     fs::{self, File},
-    io::Read,
+    io::{self, Cursor, Read},
     path::Path,
-    rc::Rc,
 };
 
-use crate::{manifests::lab_of, rules::MAX_BYTES, submission::claimed_lab, zip};
+use flate2::read::MultiGzDecoder;
+use zip::ZipArchive;
 
-/// The search of one hand-in looks at no more files and folders than this.
+use crate::rules::MAX_BYTES;
+
+/// One hand-in may have this many files and folders, apart from those that are [ignored](is_ignored).
 const MAX_ENTRIES: usize = 20_000;
 
-/// At most this many further candidates are compared. Any others count as different.
-const MAX_COPIES: usize = 16;
+/// Reading one hand-in may take this many bytes, packed and unpacked together.
+const MAX_READ_BYTES: u64 = 512 << 20;
 
-/// At most this many manifests are read.
-const MAX_PROJECTS: usize = 200;
+/// Platforms zip what a student has zipped, so one archive within an archive is opened too.
+const MAX_DEPTH: u8 = 2;
 
-/// All zip files of one hand-in may have this size together. A project that was zipped with its `target/` can
-/// be this large.
-const MAX_ZIP_BYTES: usize = 512 << 20;
+/// The files of a hand-in that a lab may need.
+#[derive(Clone, Copy)]
+pub(crate) struct Wanted {
+    pub(crate) has_path: fn(&str) -> bool,
+    /// A larger file is cut after one more byte, so that its user can tell.
+    pub(crate) max_bytes: usize,
+}
 
-/// The files of one hand-in that may be its solution, and what else was seen.
-#[derive(Default)]
-struct Search {
-    /// The path that the file has in a project.
-    wanted: String,
-    sources: Vec<Source>,
-    /// The names of other files, and why a zip file was not read.
-    others: Vec<String>,
+pub(crate) struct HandIn {
+    wanted: Wanted,
+    /// The wanted files by their paths, in which an archive counts as a folder.
+    pub(crate) files: BTreeMap<String, Vec<u8>>,
+    /// The paths of the other files.
+    pub(crate) others: Vec<String>,
+    /// For each file or archive that could not be read, a sentence that says why.
+    pub(crate) unread: Vec<String>,
     entries: usize,
-    zip_bytes: usize,
+    bytes_left: u64,
 }
 
-/// A file of the wanted language or a manifest, by its path in the hand-in.
-struct Source {
-    path: String,
-    read: Box<dyn Fn() -> Result<String, String>>,
-}
-
-/// Returns the path and the text of a student's file in a folder, a zip file or a single file. `wanted` is
-/// its path in a project.
-pub(crate) fn find(hand_in: &Path, lab: &str, wanted: &str) -> Result<(String, String), String> {
-    let mut search = Search { wanted: wanted.to_owned(), ..Search::default() };
-    if hand_in.is_dir() {
-        // The top folder may be the project of another lab, with that of this lab within it.
-        let is_of_another = claimed_lab(hand_in).is_some_and(|claimed| claimed != lab);
-        let path = [wanted, file_name(wanted)].into_iter().find(|path| hand_in.join(path).exists());
-        if let Some(path) = path.filter(|_| !is_of_another) {
-            return Ok((path.to_owned(), text(hand_in, path)?));
-        }
-        search.folder(hand_in);
-    } else {
-        let folder = hand_in.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        let name = hand_in.file_name().unwrap_or_default().to_string_lossy();
-        // A link among the hand-ins could name another student's solution.
-        if hand_in.is_symlink() {
-            return Err(format!("{} is a link to a file outside of the submission", sanitize(&name)));
-        }
-        search.file(folder, &name);
-    }
-    search.keep_project_of(lab)?;
-    search.choose_solution()
-}
-
-impl Search {
-    /// Walks breadth first, and follows no link to a folder.
-    fn folder(&mut self, root: &Path) {
-        let mut open = VecDeque::from([String::new()]);
-        while let Some(folder) = open.pop_front() {
-            let entries = fs::read_dir(root.join(&folder)).into_iter().flatten().flatten();
-            let mut entries: Vec<_> = entries.take(MAX_ENTRIES + 1).collect();
-            entries.sort_by_key(fs::DirEntry::file_name);
-            for entry in entries {
-                self.entries += 1;
-                if self.entries > MAX_ENTRIES {
-                    return;
-                }
-                let name = entry.file_name().to_string_lossy().into_owned();
-                match entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                    _ if is_ignored(&name) => {}
-                    true => open.push_back(format!("{folder}{name}/")),
-                    false => self.file(root, &format!("{folder}{name}")),
-                }
-            }
-        }
+impl HandIn {
+    pub(crate) fn new(wanted: Wanted) -> HandIn {
+        let (files, others, unread) = Default::default();
+        HandIn { wanted, files, others, unread, entries: 0, bytes_left: MAX_READ_BYTES }
     }
 
-    fn file(&mut self, root: &Path, path: &str) {
-        if self.has_wanted_extension(path) || is_manifest(path) {
-            let root = root.to_owned();
-            let own = path.to_owned();
-            self.sources.push(Source { path: path.to_owned(), read: Box::new(move || text(&root, &own)) });
-        } else if is_zip(path) {
-            let archive = bytes(root, path, MAX_ZIP_BYTES.saturating_sub(self.zip_bytes));
-            self.archive(path, archive, true);
+    /// Reads a folder, an archive or a single file.
+    pub(crate) fn read(path: &Path, wanted: Wanted) -> HandIn {
+        let mut hand_in = HandIn::new(wanted);
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        hand_in.add_path(path, if path.is_dir() { "" } else { &name });
+        hand_in
+    }
+
+    /// Returns why the list of files is incomplete, if the hand-in has exceeded a limit.
+    pub(crate) fn excess(&self) -> Option<String> {
+        let limit = if self.entries > MAX_ENTRIES {
+            format!("it has more than {MAX_ENTRIES} files")
+        } else if self.bytes_left == 0 {
+            format!("it is larger than {} MiB when it is unpacked", MAX_READ_BYTES >> 20)
         } else {
-            self.others.push(path.to_owned());
+            return None;
+        };
+        Some(format!("{limit}: hand in the sources alone"))
+    }
+
+    /// Adds a file under this name, or the files of a folder.
+    pub(crate) fn add_path(&mut self, path: &Path, name: &str) {
+        if path.is_dir() {
+            self.add_folder(path);
+        } else if path.is_symlink() {
+            // A link among the hand-ins could name another student's solution.
+            self.unread.push(format!("{name} is a link to a file outside of the submission"));
+        } else {
+            let folder = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+            self.add_file(name, open_within(folder, path));
         }
     }
 
-    /// Some platforms accept only text files, so students append `.txt`.
-    fn has_wanted_extension(&self, path: &str) -> bool {
-        Path::new(path.to_lowercase().trim_end_matches(".txt")).extension()
-            == Path::new(&self.wanted).extension()
-    }
-
-    /// Platforms zip what a student has zipped, so one archive within an archive is opened too.
-    fn archive(&mut self, path: &str, archive: Result<Vec<u8>, String>, is_outermost: bool) {
-        let archive = match archive {
-            Ok(archive) => Rc::new(archive),
-            Err(why) => return self.others.insert(0, why),
-        };
-        self.zip_bytes += archive.len();
-        if self.zip_bytes > MAX_ZIP_BYTES {
-            return self.others.insert(0, format!("{path} is larger than {} MiB", MAX_ZIP_BYTES >> 20));
-        }
-        let entries = match zip::entries(&archive) {
-            Ok(entries) => entries,
-            Err(why) => return self.others.insert(0, format!("{path} {why}")),
-        };
-        for entry in entries.into_iter().filter(|entry| !entry.name.split('/').any(is_ignored)) {
-            self.entries += 1;
-            let path = format!("{path}/{}", entry.name);
-            if self.entries > MAX_ENTRIES {
-                return;
-            } else if self.has_wanted_extension(&path) || is_manifest(&path) {
-                let archive = Rc::clone(&archive);
-                let own = path.clone();
-                let read = move || {
-                    let bytes = entry.read(&archive, MAX_BYTES).map_err(|why| format!("{own} {why}"))?;
-                    decoded(&own, &bytes)
-                };
-                self.sources.push(Source { path, read: Box::new(read) });
-            } else if is_zip(&path) && is_outermost && self.zip_bytes < MAX_ZIP_BYTES {
-                let inner = entry.read(&archive, MAX_ZIP_BYTES - self.zip_bytes);
-                // A damaged archive may have cost the whole allowance before its damage showed.
-                if inner.is_err() {
-                    self.zip_bytes = MAX_ZIP_BYTES;
+    /// Walks breadth first, and follows no link to a folder.
+    fn add_folder(&mut self, root: &Path) {
+        let mut open = VecDeque::from([(root.to_owned(), String::new())]);
+        while let Some((folder, prefix)) = open.pop_front() {
+            let entries = match fs::read_dir(&folder) {
+                Ok(entries) => entries.flatten().take(MAX_ENTRIES + 1),
+                Err(error) => {
+                    self.unread.push(format!("./{prefix} cannot be read: {}", error.kind()));
+                    continue;
                 }
-                self.archive(&path, inner.map_err(|why| format!("{path} {why}")), false);
-            } else {
-                self.others.push(path);
+            };
+            let mut entries: Vec<_> = entries.collect();
+            entries.sort_by_key(fs::DirEntry::file_name);
+
+            for entry in entries {
+                let path = format!("{prefix}{}", entry.file_name().to_string_lossy());
+                if is_ignored(&path) || self.excess().is_some() {
+                    continue;
+                }
+                if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                    self.entries += 1;
+                    open.push_back((entry.path(), path + "/"));
+                } else {
+                    self.add_file(&path, open_within(root, &entry.path()));
+                }
             }
         }
     }
 
-    /// A repository may have the projects of several labs. Their manifests say which files belong to this
-    /// one.
-    fn keep_project_of(&mut self, lab: &str) -> Result<(), String> {
-        let manifests: Vec<Source> = self.sources.extract_if(.., |it| is_manifest(&it.path)).collect();
-        let projects = manifests.iter().take(MAX_PROJECTS);
-        let projects: Vec<(&str, String)> = projects
-            .filter_map(|it| Some((it.path.strip_suffix("Cargo.toml")?, lab_of(&(it.read)().ok()?)?)))
-            .collect();
-        if projects.iter().any(|(_, claimed)| claimed == lab) {
-            self.sources.retain(|source| {
-                let around = projects.iter().filter(|(folder, _)| source.path.starts_with(folder));
-                around.max_by_key(|(folder, _)| folder.len()).is_some_and(|(_, claimed)| claimed == lab)
-            });
-        } else if projects.len() > 1 {
-            let labs = listed(projects.iter().map(|(_, claimed)| claimed));
-            return Err(format!("it has no project of the lab {lab}, only projects of {labs}"));
+    /// Adds a file that may be an archive. The error says why the file could not be opened.
+    pub(crate) fn add_file(&mut self, path: &str, content: Result<impl Read, String>) {
+        let added = content.and_then(|mut content| {
+            self.add(path, &mut content, 0).map_err(|error| format!("cannot be read: {error}"))
+        });
+        self.unread.extend(added.err().map(|why| format!("{path} {why}")));
+    }
+
+    fn add(&mut self, path: &str, content: &mut dyn Read, depth: u8) -> io::Result<()> {
+        self.entries += 1;
+        let name = path.to_lowercase();
+        let is_tar = [".tar", ".gz", ".tgz"].iter().any(|ending| name.ends_with(ending));
+        if depth == MAX_DEPTH || !(is_tar || name.ends_with(".zip")) {
+            if (self.wanted.has_path)(path) {
+                let bytes = self.take(content, self.wanted.max_bytes as u64 + 1)?;
+                self.files.insert(path.to_owned(), bytes);
+            } else {
+                self.others.push(path.to_owned());
+            }
+            return Ok(());
+        }
+
+        let unpacked = if name.ends_with(".tar") {
+            self.add_tar(path, content, depth + 1)
+        } else if is_tar {
+            self.add_tar(path, &mut MultiGzDecoder::new(content), depth + 1)
+        } else {
+            self.add_zip(path, content, depth + 1)
+        };
+        if let Err(error) = unpacked {
+            // The files before the damage may have an old draft, and lack the solution.
+            let prefix = format!("{path}/");
+            self.files.retain(|file, _| !file.starts_with(&prefix));
+            self.unread.push(format!("{path} cannot be unpacked ({error}); pack it again"));
         }
         Ok(())
     }
 
-    /// Takes the files called `solution.rs`, or else those with `solution` in their names, or else all Rust
-    /// files that a project does not come with. If they differ, the grader does not guess. A TLA+ module is
-    /// chosen by its own name in the same way.
-    fn choose_solution(self) -> Result<(String, String), String> {
-        let wanted = &self.wanted;
-        if self.entries > MAX_ENTRIES {
-            return Err(format!("it has more than {MAX_ENTRIES} files: hand in only {wanted}"));
-        }
-        let expected_name = file_name(wanted).to_lowercase();
-        let stem = expected_name.split('.').next().unwrap_or_default();
-        let tiers: [&dyn Fn(&str) -> bool; 3] =
-            [&|name| name == expected_name, &|name| name.contains(stem), &|name| {
-                !["lib.rs", "lab.rs", "build.rs"].contains(&name)
-            }];
-        for is_of_tier in tiers {
-            let name = |source: &Source| file_name(&source.path).to_lowercase();
-            let found: Vec<&Source> = self.sources.iter().filter(|it| is_of_tier(&name(it))).collect();
-            let Some((first, others)) = found.split_first() else { continue };
-            let text = (first.read)();
-            if others.len() > MAX_COPIES || others.iter().any(|other| (other.read)() != text) {
-                let paths = listed(found.iter().map(|it| &it.path));
-                return Err(format!(
-                    "several files could be the solution, and they differ: {paths}. Keep one"
-                ));
+    fn add_zip(&mut self, path: &str, content: &mut dyn Read, depth: u8) -> io::Result<()> {
+        let mut archive = ZipArchive::new(Cursor::new(self.take(content, u64::MAX)?))?;
+        for (index, name) in file_names(&archive) {
+            if self.excess().is_some() {
+                break;
             }
-            return Ok((sanitize(&first.path), text.map_err(|why| sanitize(&why))?));
+            let mut file = archive.by_index(index)?;
+            if file.is_symlink() {
+                self.unread.push(format!("{path}/{name} is a link"));
+            } else {
+                self.add(&format!("{path}/{name}"), &mut file, depth)?;
+            }
         }
-        let seen = listed(self.others.iter().chain(self.sources.iter().map(|it| &it.path)));
-        Err(format!("there is no file {wanted}{}{seen}", if seen.is_empty() { "" } else { "; found: " }))
+        Ok(())
+    }
+
+    /// A tar file has no index, so the files that are skipped count for the limit too.
+    fn add_tar(&mut self, path: &str, content: &mut dyn Read, depth: u8) -> io::Result<()> {
+        let allowed = self.bytes_left;
+        let mut archive = tar::Archive::new(content.take(allowed));
+        let added = self.add_tar_entries(path, &mut archive, depth);
+
+        // The checksum of a gzip file comes after the last entry.
+        let mut rest = archive.into_inner();
+        let ended = added.and_then(|()| io::copy(&mut rest, &mut io::sink()));
+        self.bytes_left = self.bytes_left.saturating_sub(allowed - rest.limit());
+        ended.map(drop)
+    }
+
+    fn add_tar_entries(
+        &mut self,
+        path: &str,
+        archive: &mut tar::Archive<impl Read>,
+        depth: u8,
+    ) -> io::Result<()> {
+        for file in archive.entries()? {
+            let mut file = file?;
+            if self.excess().is_some() {
+                break;
+            }
+
+            let name = plain_path(&file.path_bytes());
+            let kind = file.header().entry_type();
+            if is_ignored(&name) {
+                continue;
+            }
+            if kind.is_file() {
+                self.add(&format!("{path}/{name}"), &mut file, depth)?;
+            } else if kind.is_symlink() || kind.is_hard_link() {
+                self.unread.push(format!("{path}/{name} is a link"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads at most `max` bytes, and counts them for the limit.
+    fn take(&mut self, content: &mut dyn Read, max: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        let read = content.take(max.min(self.bytes_left)).read_to_end(&mut bytes);
+        self.bytes_left -= bytes.len() as u64;
+        read.map(|_| bytes)
     }
 }
 
-/// Build output, the given code, and what archivers and editors add.
-pub(crate) fn is_ignored(name: &str) -> bool {
-    ["target", "given", "__MACOSX"].contains(&name) || (name.starts_with('.') && name != "." && name != "..")
+/// Returns the index and the path of each file in a zip archive that is not ignored.
+pub(crate) fn file_names<R: Read + io::Seek>(archive: &ZipArchive<R>) -> Vec<(usize, String)> {
+    let mut names = Vec::new();
+    for index in 0..archive.len() {
+        let Ok(entry) = archive.by_index_data(index) else { continue };
+        let name = plain_path(entry.name_raw());
+        if !entry.is_dir() && !is_ignored(&name) {
+            names.push((index, name));
+        }
+    }
+    names
+}
+
+/// Archivers write names in UTF-8 without saying so, with backslashes, or after `./`.
+fn plain_path(name: &[u8]) -> String {
+    let name = String::from_utf8_lossy(name);
+    let parts: Vec<&str> = name.split(['/', '\\']).filter(|part| !["", ".", ".."].contains(part)).collect();
+    parts.join("/")
+}
+
+/// Opens a regular file. A link that leaves the folder could name another student's solution.
+fn open_within(folder: &Path, path: &Path) -> Result<File, String> {
+    let unreadable = |error: io::Error| format!("cannot be read: {}", error.kind());
+    let file = path.canonicalize().map_err(unreadable)?;
+    if !file.starts_with(folder.canonicalize().map_err(unreadable)?) {
+        return Err("is a link to a file outside of the submission".to_owned());
+    }
+    if !file.is_file() {
+        return Err("is not a regular file".to_owned());
+    }
+    File::open(file).map_err(unreadable)
+}
+
+/// Returns whether a path is in build output or in Synod's library, or was added by an archiver or an editor.
+pub(crate) fn is_ignored(path: &str) -> bool {
+    const FOLDERS: [&str; 6] = ["target", "venv", "synod-failures", "synod-out", "__pycache__", "__MACOSX"];
+    let mut parent = "";
+    for name in path.split('/') {
+        let is_library = parent == "given" && ["synod", "labs", "grader"].contains(&name);
+        if is_library || name.starts_with('.') || FOLDERS.contains(&name) {
+            return true;
+        }
+        parent = name;
+    }
+    false
 }
 
 pub(crate) fn file_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-fn is_manifest(path: &str) -> bool {
-    file_name(path) == "Cargo.toml"
-}
-
-fn is_zip(path: &str) -> bool {
-    path.to_lowercase().ends_with(".zip")
-}
-
-fn listed<'a>(names: impl Iterator<Item = &'a String>) -> String {
-    let mut names: Vec<String> = names.take(6).map(|name| sanitize(name)).collect();
+/// Lists the first few of these names, which a student chose.
+pub(crate) fn listed(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let mut names: Vec<String> = names.into_iter().take(6).map(|name| sanitize(name.as_ref())).collect();
     if let Some(sixth) = names.get_mut(5) {
         *sixth = "…".into();
     }
@@ -225,36 +274,24 @@ fn listed<'a>(names: impl Iterator<Item = &'a String>) -> String {
 }
 
 /// Shortens text that a student chose, and removes its control characters.
-fn sanitize(text: &str) -> String {
+pub(crate) fn sanitize(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(200).collect()
 }
 
-/// Reads a text file of a submission.
+/// Reads a text file of a project.
 pub(crate) fn text(folder: &Path, path: &str) -> Result<String, String> {
-    decoded(path, &bytes(folder, path, MAX_BYTES)?)
+    let file = open_within(folder, &folder.join(path)).map_err(|why| format!("{path} {why}"))?;
+    let mut bytes = Vec::new();
+    let read = file.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes);
+    read.map_err(|error| format!("{path} cannot be read: {}", error.kind()))?;
+    decoded(path, &bytes)
 }
 
-fn decoded(path: &str, bytes: &[u8]) -> Result<String, String> {
+pub(crate) fn decoded(path: &str, bytes: &[u8]) -> Result<String, String> {
+    let path = sanitize(path);
     if bytes.len() > MAX_BYTES {
         return Err(format!("{path} is larger than {} KiB", MAX_BYTES >> 10));
     }
     let text = synod_cli_encoding::decode(bytes.to_vec()).map_err(|error| format!("{path}: {error}"))?;
     Ok(text.replace("\r\n", "\n"))
-}
-
-/// Reads at most `max + 1` bytes. A link that leaves the folder could name another student's solution.
-fn bytes(folder: &Path, path: &str, max: usize) -> Result<Vec<u8>, String> {
-    let unreadable = |error: std::io::Error| format!("{path} cannot be read: {}", error.kind());
-    let file = folder.join(path).canonicalize().map_err(|_| format!("there is no file {path}"))?;
-    if !file.starts_with(folder.canonicalize().map_err(unreadable)?) {
-        return Err(format!("{path} is a link to a file outside of the submission"));
-    }
-    if !fs::metadata(&file).map_err(unreadable)?.is_file() {
-        return Err(format!("{path} is not a regular file"));
-    }
-    let mut bytes = Vec::new();
-    File::open(file)
-        .and_then(|file| file.take(max as u64 + 1).read_to_end(&mut bytes))
-        .map_err(unreadable)?;
-    Ok(bytes)
 }

@@ -11,9 +11,9 @@ use std::{
 
 use serde_json::Value as Json;
 
-use crate::{Error, Result, limits::Ended};
+use crate::{Error, Grade, Lab, Result, limits::Ended};
 
-/// Whether any process of a grader was killed.
+/// Whether any process of one grade was killed.
 #[derive(Debug, Default)]
 pub(crate) struct Kills(AtomicBool);
 
@@ -22,21 +22,36 @@ impl Kills {
         self.0.fetch_or(was_killed, Ordering::Relaxed);
     }
 
-    /// Fails with an error of the machine if a process was killed.
-    pub(crate) fn check(&self) -> Result {
-        if self.0.load(Ordering::Relaxed) { Err(error()) } else { Ok(()) }
+    /// Takes the points from a grade if a process was killed.
+    pub(crate) fn apply_to(&self, grade: Grade, lab: &Lab) -> Grade {
+        if !self.0.load(Ordering::Relaxed) {
+            return grade;
+        }
+        Grade { submission: grade.submission, ..Grade::without_points(lab, KILLED) }
     }
 }
 
-pub(crate) fn error() -> Error {
-    let why = "a process was killed, so there is no grade. Give the machine 3 GB of memory, and try again";
-    Error::at("the grader")(io::Error::other(why))
+const KILLED: &str =
+    "a process was killed, so there is no grade. Give the machine 3 GB of memory, and try again";
+
+/// Fails with an error of the machine if a process was killed for this grade.
+pub(crate) fn check(grade: &Grade) -> Result {
+    if grade.problem.as_deref() == Some(KILLED) { Err(error()) } else { Ok(()) }
 }
 
+pub(crate) fn error() -> Error {
+    Error::at("the grader")(io::Error::other(KILLED))
+}
+
+/// An interruption may reach a child before it ends the grader, so its signals count too.
 #[cfg(unix)]
 pub(crate) fn was_killed(status: ExitStatus) -> bool {
+    const SIGHUP: i32 = 1;
+    const SIGINT: i32 = 2;
     const SIGKILL: i32 = 9;
-    std::os::unix::process::ExitStatusExt::signal(&status) == Some(SIGKILL)
+    const SIGTERM: i32 = 15;
+    let signal = std::os::unix::process::ExitStatusExt::signal(&status);
+    matches!(signal, Some(SIGHUP | SIGINT | SIGKILL | SIGTERM))
 }
 
 #[cfg(not(unix))]

@@ -8,6 +8,9 @@ use serde::Deserialize;
 
 use crate::{Error, Result, spec::SpecTask};
 
+/// The limit for the points of one part.
+pub(crate) const MAX_POINTS: u32 = 1000;
+
 /// A lab. Its paths begin at the root of the checkout.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -188,16 +191,19 @@ impl Lab {
         self.parts.iter().map(|part| part.points).sum()
     }
 
+    pub(crate) fn part_names(&self) -> String {
+        self.parts.iter().map(|part| part.name.as_str()).collect::<Vec<_>>().join(", ")
+    }
+
     /// Returns the lab with only the parts that have one of these words in their names, or the whole lab if
     /// there are no words. `with_needed` adds the parts that those need.
     pub(crate) fn only(&self, words: &[String], with_needed: bool) -> Result<Lab> {
         let matches_nothing = |word: &&String| !self.parts.iter().any(|part| part.name.contains(*word));
         if let Some(word) = words.iter().find(matches_nothing) {
-            let names: Vec<&str> = self.parts.iter().map(|part| part.name.as_str()).collect();
             return Err(Error::Usage(format!(
                 "--part: no part of {} has {word:?} in its name; the parts are {}",
                 self.name,
-                names.join(", ")
+                self.part_names()
             )));
         }
         let mut parts: Vec<Part> = Vec::new();
@@ -231,8 +237,8 @@ impl Lab {
             if !is_name(name, '_') || is_among(earlier, name) {
                 return Some(format!("the part {name:?} needs a unique name that is valid for a function"));
             }
-            if !(1..=1000).contains(points) {
-                return Some(format!("give the part {name} from 1 to 1000 points"));
+            if *points > MAX_POINTS {
+                return Some(format!("give the part {name} at most {MAX_POINTS} points"));
             }
             if let Some(needed) = needs.iter().find(|needed| !is_among(earlier, needed)) {
                 return Some(format!("the part {name} needs {needed}, which is not an earlier part"));

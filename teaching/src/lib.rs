@@ -32,8 +32,8 @@ mod project;
 pub use project::Project;
 
 mod rules;
-mod zip;
 mod hand_in;
+mod choice;
 mod submission;
 pub use submission::Submission;
 mod kills;
@@ -43,6 +43,7 @@ mod grader;
 pub use grader::{Desk, DeskOptions};
 mod grade;
 pub use grade::{Grade, Scored, Story};
+mod marking;
 mod formats;
 pub use formats::Format;
 mod check;
@@ -51,7 +52,10 @@ pub use check::check;
 mod record;
 
 mod open_labs;
+mod plan;
+mod archive;
 mod export;
+mod gradebook;
 
 mod mutants;
 mod schema;

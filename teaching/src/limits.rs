@@ -6,10 +6,12 @@ use std::{
     thread,
 };
 
+use serde::{Deserialize, Serialize};
+
 use crate::{Error, Result};
 
-/// What one process may use. Only Unix enforces the time, and only Linux the memory.
-#[derive(Clone, Copy, Debug)]
+/// What one process may use. Only Linux enforces the memory. On Windows, a lab's judge enforces the time.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Limits {
     /// Processor time, so that a busy machine takes no points away.
     pub seconds: u32,
@@ -61,7 +63,7 @@ impl Limits {
         } else if ended.status.to_string().contains("SIGXCPU") || ended.stderr.contains("SIGXCPU") {
             format!("it did not end within {seconds} s of processor time: does it loop for ever?")
         } else if cfg!(not(unix)) && !ended.stdout.is_empty() {
-            // Without `ulimit`, the judge stops itself at its timeout, and says so.
+            // Without `ulimit`, the judge stops itself at the limit, and says so.
             ended.stdout.trim().to_owned()
         } else {
             format!("its process ended without a verdict ({})", ended.status)

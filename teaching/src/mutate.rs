@@ -54,7 +54,7 @@ pub fn mutate(
     let mutants = mutants_of(project)?;
     let mut listed = listed(project)?;
     let desk = Desk::open(project, options)?;
-    desk.write_module(project.module(Bodies::Reference).as_deref())?;
+    desk.write_module(&desk.folder(), project.module(Bodies::Reference).as_deref())?;
     let (program, uncompilable) = built(&desk, project, &mutants)?;
     let seeds = if how.uses_seeds { options.first_seeds() } else { Vec::new() };
     let judge = |mutant| first_loss(&program, &desk.folder(), options, &seeds, mutant);

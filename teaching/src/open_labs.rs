@@ -13,16 +13,22 @@ use std::{
     fs::{self, File},
     path::{Path, PathBuf},
     process::Command,
+    sync::Arc,
 };
 
-pub(crate) use self::language::Language;
 use self::sources::Sources;
+pub(crate) use self::{
+    language::Language,
+    sources::{NodeSubmission, SOURCES},
+};
 use crate::{
     Checkout, DeskOptions, Error, Grade, Lab, Part, Result, Scored, Story,
     commands::word,
+    grade::{Problem, WITH_SECRET},
     grader::{SECRET, cargo, shown},
     kills::{Kills, was_killed},
     limits,
+    marking::Work,
 };
 
 pub(crate) const FOLDER: &str = "teaching/open";
@@ -69,16 +75,16 @@ fn command(checkout: &Checkout) -> &'static str {
 }
 
 /// Fails if a submission needs a program that is not installed, so that a class is not graded halfway.
-pub(crate) fn check_tools(submissions: &[PathBuf]) -> Result {
+pub(crate) fn check_tools(works: &[Work]) -> Result {
     let mut checked = Vec::new();
-    for submission in submissions {
-        if let Ok((language, _)) = Sources::of_submission(submission)
+    for work in works {
+        if let Work::Open(NodeSubmission { name, node: Ok((language, _)) }) = work
             && !checked.contains(&language)
         {
             let why = |error| {
                 std::io::Error::other(format!("nothing was graded, because this submission needs {error}"))
             };
-            language.check_tool().map_err(|error| Error::at(submission)(why(error)))?;
+            language.check_tool().map_err(|error| Error::at(name)(why(error)))?;
             checked.push(language);
         }
     }
@@ -92,9 +98,11 @@ pub(crate) struct Grader<'a> {
     options: DeskOptions,
     /// The program of the judge, and its first arguments.
     judge: (PathBuf, &'static [&'static str]),
-    pub(crate) kills: Kills,
+    /// Graders that run side by side have different numbers, and thus different folders.
+    worker: usize,
+    kills: Kills,
     /// Another grader of this lab waits for the lock.
-    _lock: File,
+    _lock: Arc<File>,
 }
 
 impl<'a> Grader<'a> {
@@ -132,61 +140,70 @@ impl<'a> Grader<'a> {
             lab,
             options: DeskOptions { folder, ..options.clone() },
             judge,
+            worker: 0,
             kills,
-            _lock: lock,
+            _lock: Arc::new(lock),
         })
     }
 
-    /// Grades a folder. With `failures`, each failing run is shrunk, and its files are kept there.
+    /// Returns a grader for one submission, on the thread with this number.
+    pub(crate) fn worker(&self, worker: usize) -> Grader<'a> {
+        let (options, judge) = (self.options.clone(), self.judge.clone());
+        Grader { options, judge, worker, kills: Kills::default(), _lock: self._lock.clone(), ..*self }
+    }
+
+    /// Grades a submission. With `failures`, each failing run is shrunk, and its files are kept there.
     pub(crate) fn grade(
         &self,
-        folder: &Path,
+        submission: &NodeSubmission,
         failures: Option<&Path>,
         progress: &dyn Fn(&str),
     ) -> Result<Grade> {
-        let program = match Sources::of_submission(folder) {
-            Ok((language, sources)) => self.build(language, sources)?,
-            Err(why) => Err(why),
+        let program = match submission.node.clone() {
+            Ok((language, sources)) => self.build(language, sources)?.map_err(Problem::Refused),
+            Err(problem) => Err(problem),
         };
-        self.score(&folder.display().to_string(), program, failures, progress)
+        let grade = self.score(&submission.name, program, failures, progress)?;
+        Ok(self.kills.apply_to(grade, self.lab))
     }
 
     fn score(
         &self,
         name: &str,
-        program: std::result::Result<Vec<OsString>, String>,
+        program: std::result::Result<Vec<OsString>, Problem>,
         failures: Option<&Path>,
         progress: &dyn Fn(&str),
     ) -> Result<Grade> {
+        let submission = name.to_owned();
+        let program = match program {
+            Ok(program) => program,
+            Err(problem) => return Ok(Grade { submission, ..Grade::new(self.lab, Err(problem)) }),
+        };
+
         let mut notes = Vec::new();
-        let seeds = self.options.first_seeds();
         // A grade has no path of the grader, whereas a student's own run names the project.
         let again = match failures {
             Some(_) => format!("{} status {}", command(self.checkout), word(Path::new(name))),
             None => "synod lab status".into(),
         };
-        let parts = Scored::all(self.lab, program.is_ok(), &mut |part| {
+        let parts = Scored::all(self.lab, &self.options.first_seeds(), &mut |part, first_seed| {
             progress(&part.name);
-            let feedback =
-                self.judge(&seeds, program.as_deref().unwrap_or_default(), part, failures, &mut notes)?;
-            Ok(feedback.map(|it| {
-                format!(
-                    "{}\n{}\nTo test only this part:  {again} --part {}",
-                    it.text,
-                    part.requirement(),
-                    part.name
-                )
-                .into()
+            let feedback = self.judge(&[first_seed], &program, part, failures, &mut notes)?;
+            Ok(feedback.map(|Story { text, .. }| {
+                let requirement = part.requirement();
+                format!("{text}\n{requirement}\nTo test only this part:  {again} --part {}", part.name).into()
             }))
         })?;
-        let submission = name.to_owned();
-        let lab = self.lab.name.clone();
-        let points = parts.iter().map(|part| part.points).sum();
-        Ok(Grade { submission, lab, points, of: self.lab.points(), problem: program.err(), notes, parts })
+        let has_secret = self.options.secret.is_some();
+        Ok(Grade { submission, has_secret, notes, ..Grade::new(self.lab, Ok(parts)) })
     }
 
     fn folder(&self) -> PathBuf {
-        self.options.folder.join(&self.lab.name)
+        self.options.folder.join(self.folder_name())
+    }
+
+    fn folder_name(&self) -> String {
+        format!("{}-{}", self.lab.name, self.worker)
     }
 
     /// Returns the command that starts a node, or why the submission does not build.
@@ -200,7 +217,7 @@ impl<'a> Grader<'a> {
         let build = |sources: &Sources, is_trusted| {
             let _ = fs::remove_dir_all(&folder);
             sources.write(&folder)?;
-            let target = self.options.folder.join("open-nodes").join(&self.lab.name);
+            let target = self.options.folder.join("open-nodes").join(self.folder_name());
             language.build(&folder, &target, is_trusted, &self.kills)
         };
         // The empty node is built first, so that a missing compiler never becomes a student's zero.
@@ -239,8 +256,11 @@ impl<'a> Grader<'a> {
             let remarks = ended.stderr.lines().filter_map(|line| line.strip_prefix("note: "));
             for note in remarks.filter_map(|json| serde_json::from_str::<String>(json).ok()) {
                 let note = self.shown(&note);
-                if notes.iter().all(|known| known.lines().next() != note.lines().next()) {
-                    notes.push(note);
+                let is_same = |known: &String| {
+                    known.trim_start_matches(WITH_SECRET).lines().next() == note.lines().next()
+                };
+                if !notes.iter().any(is_same) {
+                    notes.push(if first_seed == 0 { note } else { format!("{WITH_SECRET}{note}") });
                 }
             }
             // The judge prints `null` for a pass, or else the feedback. With `failures`, the feedback keeps
@@ -278,10 +298,16 @@ impl<'a> Grader<'a> {
                 [("solution", solution, lab.points()), ("empty node", Sources::default(), 0)]
             {
                 let name = format!("the {name} in {language:?}");
-                let grade = self.score(&name, self.build(language, sources)?, None, &|_| {})?;
+                let grade = self.score(
+                    &name,
+                    self.build(language, sources)?.map_err(Problem::Refused),
+                    None,
+                    &|_| {},
+                )?;
                 // A note would say that a schedule could not be played with the lab's own solution.
-                let is_right = grade.points == points && grade.problem.is_none() && grade.notes.is_empty();
-                let line = format!("{name} gets {} points", grade.points);
+                let is_right =
+                    grade.points == Some(points) && grade.problem.is_none() && grade.notes.is_empty();
+                let line = format!("{name} gets {} points", grade.points.unwrap_or(0));
                 report(is_right, line, crate::Format::Text.write(&[grade]))?;
             }
         }

@@ -7,7 +7,9 @@ use std::{
 
 use crate::{
     Project,
-    hand_in::{self, text},
+    choice::{self, Choice, Chooser},
+    grade::Problem,
+    hand_in::{self, HandIn, decoded, listed, sanitize, text},
     manifests::lab_of,
     project::SOLUTION,
     rules::admitted,
@@ -19,7 +21,7 @@ pub struct Submission {
     /// The folder or file, as the instructor named it. Nothing in the folder can change it.
     pub name: String,
     /// The text of the solution, or why it is not built.
-    pub(crate) solution: Result<String, String>,
+    pub(crate) solution: Result<String, Problem>,
     /// The text of the TLA+ module, in a lab that has one.
     pub(crate) module: Option<String>,
     /// Remarks about the folder, for the instructor.
@@ -30,56 +32,92 @@ impl Submission {
     /// Returns a solution without a folder. It is refused if it has a forbidden word, such as `extern` or
     /// `static`.
     pub fn of(name: &str, solution: &str) -> Submission {
-        let solution = admitted(solution).map(|()| solution.to_owned());
+        let solution = admitted(solution).map(|()| solution.to_owned()).map_err(Problem::Refused);
         Submission { name: name.to_owned(), solution, module: None, notes: Vec::new() }
     }
 
-    /// Reads a folder, a zip file or a Rust file. The solution may be nested or renamed.
-    pub fn read(folder: &Path, project: &Project) -> Submission {
+    /// Reads a folder, an archive or a Rust file. The solution may be nested or renamed.
+    pub fn read(path: &Path, project: &Project) -> Submission {
+        Submission::found(path.display().to_string(), &HandIn::read(path, choice::SOURCES), project)
+    }
+
+    pub(crate) fn found(name: String, hand_in: &HandIn, project: &Project) -> Submission {
+        let chooser = Chooser::new(hand_in, &project.lab.name);
         let mut notes = Vec::new();
-        let name = folder.display().to_string();
-        let mut root = folder.to_owned();
         let mut read = |wanted: &str| {
-            let (path, text) = hand_in::find(folder, &project.lab.name, wanted)?;
-            root.extend(path.strip_suffix(SOLUTION));
-            if path != wanted && path != hand_in::file_name(wanted) {
-                notes.push(format!("{path} was graded as {wanted}"));
+            if let Some(why) = hand_in.excess() {
+                return Err(Problem::Unclear(why));
             }
+            let choice = chooser.choose(wanted).map_err(Problem::Unclear)?;
+            notes.extend(notes_on_choice(&choice, wanted));
+            if wanted == SOLUTION {
+                notes.extend(notes_on_project(&chooser, choice.path, hand_in, project));
+                notes.extend((!hand_in.unread.is_empty()).then(|| listed(&hand_in.unread)));
+            }
+
+            let text = decoded(choice.path, &hand_in.files[choice.path]).map_err(Problem::Refused)?;
             if text.trim().is_empty() {
-                return Err(format!("{path} is empty; save the solution, and hand it in again"));
+                let path = sanitize(choice.path);
+                return Err(Problem::Refused(format!(
+                    "{path} is empty; save the solution, and hand it in again"
+                )));
             }
             Ok(text)
         };
-        let solution = read(SOLUTION).and_then(|text| admitted(&text).map(|()| text));
+
+        let solution =
+            read(SOLUTION).and_then(|text| admitted(&text).map(|()| text).map_err(Problem::Refused));
         let (solution, module) = match project.spec.as_ref().map(|spec| read(&spec.path)).transpose() {
             Ok(module) => (solution, module),
             Err(why) => (solution.and(Err(why)), None),
         };
-        if let Some(other) = claimed_lab(&root).filter(|claimed| *claimed != project.lab.name) {
-            let other: String = other.chars().take(40).collect();
-            notes.push(format!(
-                "Cargo.toml names the lab {other:?}, and it was graded as {}",
-                project.lab.name
-            ));
-        }
-        let within = |path| root.strip_prefix(folder).unwrap_or(&root).join(path).display().to_string();
-        for (path, ours) in project.sources() {
-            if root.join(path).is_file() && text(folder, &within(path)).is_ok_and(|theirs| theirs != *ours) {
-                notes.push(format!("{path} differs from the lab's, and the lab's was used"));
-            }
-        }
         Submission { name, solution, module, notes }
     }
 
     /// Returns why the solution is not built: it is missing, or breaks a rule.
     pub fn problem(&self) -> Option<&str> {
-        self.solution.as_ref().err().map(String::as_str)
+        self.solution.as_ref().err().map(Problem::why)
     }
 
     /// Returns remarks about the submission, which cost no points.
     pub fn notes(&self) -> &[String] {
         &self.notes
     }
+}
+
+fn notes_on_choice(Choice { path, passed_over }: &Choice<'_>, wanted: &str) -> Vec<String> {
+    let mut notes = Vec::new();
+    if !passed_over.is_empty() || (*path != wanted && *path != hand_in::file_name(wanted)) {
+        notes.push(format!("{} was graded as {wanted}", sanitize(path)));
+    }
+    if !passed_over.is_empty() {
+        notes.push(format!("these files differ from it, and were not graded: {}", listed(passed_over)));
+    }
+    notes
+}
+
+/// Says where the project around the solution is not the lab's.
+fn notes_on_project(
+    chooser: &Chooser<'_>,
+    solution: &str,
+    hand_in: &HandIn,
+    project: &Project,
+) -> Vec<String> {
+    let mut notes = Vec::new();
+    let lab = &project.lab.name;
+    if let Some(other) = chooser.project_of(solution).filter(|around| around.lab != *lab) {
+        let other: String = other.lab.chars().take(40).collect();
+        notes.push(format!("Cargo.toml names the lab {other:?}, and it was graded as {lab}"));
+    }
+
+    let Some(folder) = solution.strip_suffix(SOLUTION) else { return notes };
+    for (path, ours) in project.sources() {
+        let theirs = hand_in.files.get(&format!("{folder}{path}"));
+        if theirs.is_some_and(|bytes| decoded(path, bytes).is_ok_and(|theirs| theirs != *ours)) {
+            notes.push(format!("{path} differs from the lab's, and the lab's was used"));
+        }
+    }
+    notes
 }
 
 /// Returns the lab that a project names, in its manifest or in the file that marks an open lab.
@@ -98,6 +136,7 @@ pub(crate) fn projects_in(folder: &Path, depth: u8) -> Vec<(PathBuf, String)> {
         fs::read_dir(folder).into_iter().flatten().flatten().take(if depth > 0 { 1_000 } else { 0 });
     let is_searched = |entry: &fs::DirEntry| {
         entry.file_type().is_ok_and(|kind| kind.is_dir())
+            && entry.file_name() != "given"
             && !hand_in::is_ignored(&entry.file_name().to_string_lossy())
     };
     let mut found: Vec<_> =

@@ -2,6 +2,9 @@
 use std::panic::{self, AssertUnwindSafe};
 
 use synod_lab::{NodeId, Violation};
+use synod_teaching_judge::with_tried_steps;
+
+use super::tried;
 
 pub(crate) const VIEW: &str = "A Consistent View";
 pub(crate) const PERSISTENCE: &str = "Write Before You Send";
@@ -23,7 +26,10 @@ pub(crate) fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
 /// Runs a check that boots a copy of a server, and says in a failure that it is about a restart.
 pub(crate) fn if_restarted(id: NodeId, when: &str, check: impl FnOnce() -> Result<(), String>) -> Checked {
     let result = caught(check).unwrap_or_else(|panic| Err(format!("your code would panic: {panic}")));
-    result.map_err(|why| Violation::new(PERSISTENCE, format!("if {id} crashed and restarted {when}, {why}")))
+    result.map_err(|why| {
+        let message = format!("if {id} crashed and restarted {when}, {why}");
+        with_tried_steps(Violation::new(PERSISTENCE, message), tried::restart(id, when))
+    })
 }
 
 /// Lists servers as `n1, n2 and n3`.

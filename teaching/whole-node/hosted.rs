@@ -24,6 +24,8 @@ pub struct Hosted {
     /// The servers whose last message in that step was an early send. An observer cannot see which sends are
     /// early.
     pub(crate) sent_early_to: Vec<NodeId>,
+    /// A check turns this off in its copies, because deriving the events takes longer than most steps.
+    pub(crate) notes_changes: bool,
 }
 
 /// An input, by reference.
@@ -81,7 +83,8 @@ pub(super) fn boot<S: Solution>(
 ) -> Hosted {
     let (server, effects) = nested(out, |out| S::boot(id, config, disk.get::<S::Durable>().clone(), out));
     let sent_early_to = pass_on(effects, out);
-    Hosted { view: server.view(), server: Box::new(server), config: config.clone(), sent_early_to }
+    let view = server.view();
+    Hosted { server: Box::new(server), config: config.clone(), view, sent_early_to, notes_changes: true }
 }
 
 /// Checks the student's own property on the servers that are up.
@@ -160,11 +163,13 @@ impl Hosted {
     }
 
     fn handle(&mut self, input: Input<'_>, out: &mut Effects<Self>) {
-        let before = BeforeStep::of(self);
+        let before = self.notes_changes.then(|| BeforeStep::of(self));
         let (view, effects) = self.server.handle(input, out);
         self.view = view;
 
-        before.note_changes(self, out);
+        if let Some(before) = before {
+            before.note_changes(self, out);
+        }
         self.sent_early_to = pass_on(effects, out);
     }
 }
@@ -215,6 +220,7 @@ impl Clone for Hosted {
             config: self.config.clone(),
             view: self.view,
             sent_early_to: self.sent_early_to.clone(),
+            notes_changes: self.notes_changes,
         }
     }
 }

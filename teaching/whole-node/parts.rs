@@ -1,8 +1,10 @@
 //! The tests that both projects run. Each uses the milestone that its caller has begun.
-use synod_simulator::Fault;
+use synod_lab::verdict::LIVENESS;
+use synod_simulator::{Delay, Fault};
 use synod_teaching_judge::{Trial, Verdict};
 
 use super::{
+    latency::{DELAY, Latency},
     milestone::Milestone,
     simulated::Yours,
     timed::{IDLE, Period, Record, Script, call},
@@ -39,7 +41,24 @@ pub(crate) fn all_servers_apply_a_call(trial: &Trial) -> Verdict {
             Some((id, _)) => Err(format!("{id} has applied a write, but its `store()` is empty")),
             None => Ok(()),
         }
-    })
+    })?;
+    a_write_does_not_wait(trial)
+}
+
+fn a_write_does_not_wait(trial: &Trial) -> Verdict {
+    let script = Script {
+        sizes: &[3],
+        think: Some(50..250),
+        end: 40,
+        observer: || Box::new(Latency::default()),
+        adjust: |run, _| {
+            run.clients = 1;
+            run.network.delay = Delay::Uniform(DELAY..DELAY);
+            run.disk.sync = DELAY..DELAY;
+        },
+        ..IDLE
+    };
+    script.play(trial, 1, |_| Ok(()))
 }
 
 fn all_have_applied(index: usize, period: &Period, when: &str) -> Result<(), String> {
@@ -61,7 +80,7 @@ pub(crate) fn under_load(scenario: &str) -> Script<'_> {
 
 /// Plays such a script. Calls must succeed again, and every server must catch up.
 pub(crate) fn recovers(trial: &Trial, script: Script<'_>) -> Verdict {
-    script.play(trial, 6, |Record { before, after, .. }| {
+    Script { property: LIVENESS, ..script }.play(trial, 6, |Record { before, after, .. }| {
         require(before.most_applied() > 0, "after 10 s, `last_applied` is 0 on every server".to_owned())?;
         let answers = after.answers;
         require(

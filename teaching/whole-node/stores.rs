@@ -2,6 +2,7 @@
 use std::{
     collections::BTreeMap,
     hash::{Hash, Hasher},
+    sync::Arc,
 };
 
 use synod_lab::{Digest, NodeId, Violation};
@@ -13,8 +14,9 @@ pub(crate) const MACHINE_SAFETY: &str = "State Machine Safety";
 
 #[derive(Clone, Default)]
 pub(crate) struct Stores {
-    /// A digest of the store for each `last_applied`, with the first server that showed it.
-    digests: BTreeMap<usize, (u64, NodeId)>,
+    /// A digest of the store for each `last_applied`, with the first server that showed it. Checks copy
+    /// this often, and seldom change their copies.
+    digests: Arc<BTreeMap<usize, (u64, NodeId)>>,
 }
 
 /// Only the judge of Paxos calls these. A Raft server commits nothing that a crash can undo.
@@ -26,7 +28,7 @@ impl Stores {
 
     /// Forgets the stores from this position on.
     pub(crate) fn roll_back(&mut self, first_lost: usize) {
-        self.digests.split_off(&first_lost);
+        Arc::make_mut(&mut self.digests).split_off(&first_lost);
     }
 }
 
@@ -46,7 +48,10 @@ impl Stores {
 
         let mut digest = Digest::new(0);
         server.store().hash(&mut digest);
-        let (known, first) = *self.digests.entry(applied).or_insert((digest.finish(), id));
+        let Some(&(known, first)) = self.digests.get(&applied) else {
+            Arc::make_mut(&mut self.digests).insert(applied, (digest.finish(), id));
+            return Ok(());
+        };
         if known == digest.finish() {
             return Ok(());
         }

@@ -32,6 +32,8 @@ pub(crate) struct Script<'a> {
     /// Makes a further check of each step. Few scripts have one, so that a mistake in its rule costs few
     /// points.
     pub(crate) observer: fn() -> Box<dyn Observer<Hosted>>,
+    /// The property that a wrong outcome violates.
+    pub(crate) property: &'static str,
     /// Changes the settings of the simulator and of the servers.
     pub(crate) adjust: fn(&mut Config, &mut algorithm::Config),
 }
@@ -44,6 +46,7 @@ pub(crate) const IDLE: Script<'static> = Script {
     mark: 3,
     end: 8,
     observer: || Box::new(()),
+    property: CLAIM,
     adjust: |_, _| {},
 };
 
@@ -125,12 +128,9 @@ impl Script<'_> {
                 failed_at: failed_at.clone(),
                 disks: BTreeMap::new(),
             };
-            timed::<Yours, _>(run, settings.clone(), record, |record, outcome| {
-                let claimed = match outcome.idle_rules[..] {
-                    [1, ..] => Err(NO_LEADER.to_owned()),
-                    _ => claim(&record),
-                };
-                claimed.map_err(|why| Violation::new(CLAIM, why))
+            timed::<Yours, _>(run, settings.clone(), record, |record, outcome| match outcome.idle_rules[..] {
+                [1, ..] => Err(Violation::new(CLAIM, NO_LEADER)),
+                _ => claim(&record).map_err(|why| Violation::new(self.property, why)),
             })
         };
         let verdict = play(run.clone());

@@ -259,6 +259,13 @@ impl Rows {
         self.rows.is_empty()
     }
 
+    /// Returns the index and the text of each row, apart from those of bystanders.
+    #[doc(hidden)]
+    pub fn texts(&self) -> Vec<(usize, &str)> {
+        let rows = self.rows.iter().enumerate().filter(|(index, row)| !self.is_bystander(row.at, *index));
+        rows.map(|(index, row)| (index, row.text.as_str())).collect()
+    }
+
     /// Returns the node whose lane has the last mark, apart from [bystanders](Rows::is_bystander).
     pub(crate) fn last_node(&self) -> Option<NodeId> {
         let mut marks = self.rows.iter().enumerate().rev();
@@ -325,7 +332,9 @@ impl Rows {
         self.add_row(None, None, "", text);
     }
 
-    fn add_row(&mut self, at: Option<NodeId>, from: Option<NodeId>, mark: &'static str, text: String) {
+    /// Adds a row with this mark in the lane of `at`, and an arrow from the lane of `from`.
+    #[doc(hidden)]
+    pub fn add_row(&mut self, at: Option<NodeId>, from: Option<NodeId>, mark: &'static str, text: String) {
         let is_failure = mark == CRASH;
         self.rows.push(Row {
             lanes: self.is_up.clone(),

@@ -1,5 +1,8 @@
 //! The rules for phase 1: promises, and who may lead a ballot (§2.2 of *Paxos Made Simple*).
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use paxos_project::{Ballot, RoleName, View};
 use synod_lab::{NodeId, Violation, majority};
@@ -17,8 +20,9 @@ pub(crate) struct Ballots {
     members: usize,
     /// The latest promise of each server, also of one that is down.
     promised: BTreeMap<NodeId, Ballot>,
-    /// The servers that have ever shown each ballot as their promise.
-    promisers: BTreeMap<Ballot, BTreeSet<NodeId>>,
+    /// The servers that have ever shown each ballot as their promise. Checks copy this often, and seldom change
+    /// their copies.
+    promisers: Arc<BTreeMap<Ballot, BTreeSet<NodeId>>>,
     led: BTreeSet<Ballot>,
 }
 
@@ -55,7 +59,7 @@ impl Ballots {
         }
         self.members = server.config.members.len();
         if self.promised.insert(id, promised) != Some(promised) {
-            self.promisers.entry(promised).or_default().insert(id);
+            Arc::make_mut(&mut self.promisers).entry(promised).or_default().insert(id);
         }
 
         if role != RoleName::Follower && own_ballot.proposer != id {

@@ -8,12 +8,13 @@ use std::collections::BTreeMap;
 
 use paxos_project::{Ballot, RoleName, Slot, View, prelude::Time};
 use synod_lab::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
-use synod_teaching_judge::spend_steps;
+use synod_teaching_judge::{describe_stall, spend_steps};
 
 use crate::{
     algorithm::{MAX_OPEN_SLOTS, Shown},
     ballots::{BALLOTS, Ballots, PROMISES},
-    late_copies::{Cluster, LateCopies},
+    copies::Copies,
+    late_copies::LateCopies,
     restarts::Restarts,
     shared::{
         answers::{Answers, FRESH_READS, ONE_RESULT},
@@ -23,6 +24,7 @@ use crate::{
         stores::{MACHINE_SAFETY, Stores},
     },
     slots::{ACCEPTED, LEARNING, PROPOSALS, Slots},
+    stall::stall,
 };
 
 pub(crate) const PROPERTIES: &[&str] = &[
@@ -71,6 +73,10 @@ const SLOTS_WITH_LATE_COPIES: Slot = 60;
 /// The checks of a step take about as long as this many steps, because they run copies of servers.
 const COST_OF_THE_CHECKS: u64 = 4;
 
+/// Behind a gap, the learned slots pile up. After each step, the judge reads only this many of them again,
+/// and the others when they are applied.
+const REREAD_SLOTS: Slot = 16;
+
 impl Observer<Hosted> for History {
     fn observe(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Checked {
         spend_steps(COST_OF_THE_CHECKS);
@@ -86,7 +92,14 @@ impl Observer<Hosted> for History {
 
         let checked = caught(|| match &step.what {
             StepKind::Booted { .. } => self.check_boot(id, server, &step.what, nodes),
-            StepKind::Handled { effects, .. } => self.check_step(id, server, effects, nodes),
+            StepKind::Handled { effects, .. } => {
+                self.check_step(id, server, effects, nodes)?;
+                describe_stall(|is_healed| {
+                    let servers: Vec<_> = nodes.iter().filter(|(id, _)| is_healed(*id)).collect();
+                    stall(&servers, &self.facts.slots)
+                });
+                Ok(())
+            }
             _ => Ok(()),
         });
         checked.unwrap_or_else(|panic| {
@@ -162,7 +175,7 @@ impl History {
         if !(is_new_ballot || is_in_phase_2 && is_contested()) {
             return Ok(());
         }
-        self.late_copies.check(id, highest, Cluster::new(nodes, &self.facts, &self.clocks))
+        self.late_copies.check(id, highest, Copies::new(nodes, &self.facts, &self.clocks))
     }
 }
 
@@ -184,7 +197,12 @@ impl Facts {
 
         // A slot that the server has applied is chosen, so its later votes there change nothing.
         let mut votes = Vec::new();
+        let applied = server.view.last_applied;
+        spend_steps(server.view.last_slot.saturating_sub(applied) as u64 / 8);
         for slot in server.slots_after(before.last_applied) {
+            if slot.saturating_sub(applied) > REREAD_SLOTS && self.slots.has_learned(id, slot) {
+                continue;
+            }
             if let Some(ballot) = self.slots.check(id, slot, before, server, &self.ballots)? {
                 votes.push((slot, ballot));
             }

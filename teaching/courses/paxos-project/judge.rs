@@ -14,9 +14,12 @@ mod algorithm;
 mod invariants;
 mod ballots;
 mod slots;
+mod copies;
 mod late_copies;
+mod deposed;
 mod restarts;
 mod limits;
+mod stall;
 mod rules;
 
 use limits::{AllLearnBy, BoundedMemory, MESSAGE_DELAY, NoNewBallot, OnlyPhase2};
@@ -32,6 +35,9 @@ pub use synod_teaching_judge::install;
 fn survives_faults(trial: &Trial, milestone: Milestone) -> Verdict {
     milestone.begin();
     parts::sweep_and_search(trial)?;
+    if matches!(milestone, Milestone::Log | Milestone::Store) {
+        deposed::leaders_are_replaced(trial)?;
+    }
 
     // Among three servers, a leader and one follower are a majority, so many bugs in counting votes do no
     // harm. Among five, heavy losses leave slots with too few votes, and let servers lead several times.

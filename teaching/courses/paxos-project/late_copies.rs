@@ -4,18 +4,17 @@
 //! same server leads again, and waits for votes in the same slot. Random runs hardly ever hit that moment. The
 //! network may delay a message for any time, so the judge tries every moment. It also tries the server's own
 //! old messages, because the reply to one may look like the reply to a new one.
-use std::collections::{BTreeMap, VecDeque};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+};
 
-use paxos_project::{Ballot, prelude::Time};
-use synod_lab::{Effect, Effects, Input, NodeId, Nodes, Violation, readable};
+use paxos_project::Ballot;
+use synod_lab::{Effect, Input, NodeId};
 
 use crate::{
-    invariants::Facts,
-    shared::{
-        checks::{Checked, caught},
-        erased::Packet,
-        hosted::Hosted,
-    },
+    copies::Copies,
+    shared::{checks::Checked, erased::Packet, hosted::Hosted},
 };
 
 /// The judge keeps this many different messages to each server.
@@ -31,6 +30,8 @@ pub(crate) struct LateCopies {
     messages: BTreeMap<NodeId, VecDeque<Sent>>,
     /// Each server's latest ballot, with the number of its steps that were checked in it.
     checked: BTreeMap<NodeId, (Ballot, usize)>,
+    /// The state in which each server was last checked.
+    states: BTreeMap<NodeId, Arc<Hosted>>,
 }
 
 #[derive(Clone)]
@@ -64,7 +65,7 @@ impl LateCopies {
     }
 
     /// Tries each message from or to this server whose ballot is below `highest`.
-    pub(crate) fn check(&mut self, id: NodeId, highest: Ballot, mut cluster: Cluster<'_>) -> Checked {
+    pub(crate) fn check(&mut self, id: NodeId, highest: Ballot, mut copies: Copies<'_>) -> Checked {
         let (ballot, steps) = self.checked.entry(id).or_default();
         *steps = if *ballot == highest { *steps + 1 } else { 1 };
         *ballot = highest;
@@ -72,26 +73,20 @@ impl LateCopies {
             return Ok(());
         }
 
+        // Many steps change nothing, such as those of heartbeats and duplicates.
+        let Some(server) = copies.nodes.get(id) else { return Ok(()) };
+        if self.states.get(&id).is_some_and(|state| **state == *server) {
+            return Ok(());
+        }
+        self.states.insert(id, Arc::new(server.clone()));
+
         // Candidates are many in a run with heavy losses, so only a leader's own messages are tried.
-        let is_leader = cluster.nodes.get(id).is_some_and(Hosted::is_leader);
+        let is_leader = server.is_leader();
         for (&to, messages) in &self.messages {
             for sent in messages {
                 let is_tried = to == id || (is_leader && sent.from == id);
-                if sent.ballot >= highest || !is_tried {
-                    continue;
-                }
-                let panicked =
-                    |panic| Violation::new(Violation::ASSERTION, format!("your code panics: {panic}"));
-                if let Err(violation) =
-                    caught(|| cluster.try_message(sent, to, id)).map_err(panicked).flatten()
-                {
-                    let message = format!(
-                        "{} has sent {} to {to} earlier. If that message or a duplicate arrived after the last step, and {id} then got the messages that follow from it, this would happen: {}",
-                        sent.from,
-                        readable(&sent.packet),
-                        violation.message()
-                    );
-                    return Err(violation.with_message(message));
+                if is_tried && sent.ballot < highest {
+                    try_message(&mut copies, sent, to, id)?;
                 }
             }
         }
@@ -99,60 +94,22 @@ impl LateCopies {
     }
 }
 
-/// The cluster after a step, in which messages are tried.
-pub(crate) struct Cluster<'a> {
-    nodes: Nodes<'a, Hosted>,
-    facts: &'a Facts,
-    /// The latest time on each server's clock.
-    clocks: &'a BTreeMap<NodeId, Time>,
-    /// Most late messages change nothing, so their copy of a server can serve for the next one.
-    unchanged: BTreeMap<NodeId, Hosted>,
-}
+/// Delivers a message to a copy of `to`. Then a copy of `watched` gets the messages to it that follow, also
+/// those that it sends to itself.
+fn try_message(copies: &mut Copies<'_>, sent: &Sent, to: NodeId, watched: NodeId) -> Checked {
+    const MAX_DELIVERIES: usize = 4;
+    copies.begin(&[to, watched]);
 
-impl<'a> Cluster<'a> {
-    pub(crate) fn new(
-        nodes: Nodes<'a, Hosted>,
-        facts: &'a Facts,
-        clocks: &'a BTreeMap<NodeId, Time>,
-    ) -> Self {
-        Cluster { nodes, facts, clocks, unchanged: BTreeMap::new() }
-    }
-
-    /// Delivers a message to a copy of `to`. Then a copy of `watched` gets the messages to it that follow,
-    /// also those that it sends to itself.
-    fn try_message(&mut self, sent: &Sent, to: NodeId, watched: NodeId) -> Checked {
-        const MAX_DELIVERIES: usize = 4;
-        let servers = [to, watched].into_iter().filter_map(|id| self.nodes.get(id));
-        let applied = servers.map(|server| server.view.last_applied).min().unwrap_or(0);
-        let mut facts = None;
-        let mut changed = BTreeMap::new();
-        let mut in_flight = VecDeque::from([(sent.from, to, sent.packet.clone())]);
-
-        for _ in 0..MAX_DELIVERIES {
-            let Some((from, to, packet)) = in_flight.pop_front() else { break };
-            let (Some(original), Some(now)) = (self.nodes.get(to), self.clocks.get(&to)) else { break };
-            let was_changed = changed.contains_key(&to);
-            let spare = changed.remove(&to).or_else(|| self.unchanged.remove(&to));
-            let mut copy = spare.unwrap_or_else(|| original.clone());
-
-            let before = copy.view;
-            let mut out = Effects::default();
-            out.step(*now, &mut copy, &Input::Message(from, packet));
-            if was_changed || copy != *original {
-                facts.get_or_insert_with(|| self.facts.after(applied)).check_step(to, &before, &copy)?;
-                changed.insert(to, copy);
-            } else {
-                self.unchanged.insert(to, copy);
-            }
-
-            for effect in out.drain() {
-                if let Effect::Send(receiver, packet) = effect
-                    && receiver == watched
-                {
-                    in_flight.push_back((to, receiver, packet));
-                }
+    let mut in_flight = VecDeque::from([(sent.from, to, sent.packet.clone())]);
+    for _ in 0..MAX_DELIVERIES {
+        let Some((from, to, packet)) = in_flight.pop_front() else { break };
+        for effect in copies.step(to, Input::Message(from, packet))? {
+            if let Effect::Send(receiver, packet) = effect
+                && receiver == watched
+            {
+                in_flight.push_back((to, receiver, packet));
             }
         }
-        Ok(())
     }
+    Ok(())
 }

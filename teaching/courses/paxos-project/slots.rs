@@ -34,6 +34,8 @@ struct Votes {
     proposals: BTreeMap<Ballot, Proposal>,
     /// The votes that crashes have lost.
     lost: Vec<(NodeId, Ballot)>,
+    /// The servers that have learned the value since their last boot, while an earlier slot was missing.
+    learners: Vec<NodeId>,
 }
 
 #[derive(Clone)]
@@ -58,6 +60,24 @@ impl Slots {
     /// Returns whether a slot after this one has a vote in a lower ballot.
     pub(crate) fn has_ballot_below(&self, ballot: Ballot, after: Slot) -> bool {
         self.slots.range(after + 1..).any(|(_, votes)| votes.proposals.range(..ballot).next().is_some())
+    }
+
+    pub(crate) fn is_chosen(&self, slot: Slot) -> bool {
+        self.slots.get(&slot).is_some_and(|votes| votes.chosen().is_some())
+    }
+
+    pub(crate) fn has_vote_in(&self, slot: Slot, ballot: Ballot) -> bool {
+        self.slots.get(&slot).is_some_and(|votes| votes.proposals.contains_key(&ballot))
+    }
+
+    /// Describes the votes in a slot.
+    pub(crate) fn summary(&self, slot: Slot) -> String {
+        self.slots.get(&slot).unwrap_or(&Votes::default()).summary()
+    }
+
+    /// Returns whether a server has learned a slot that it cannot apply yet.
+    pub(crate) fn has_learned(&self, id: NodeId, slot: Slot) -> bool {
+        self.slots.get(&slot).is_some_and(|votes| votes.learners.contains(&id))
     }
 
     /// Checks one slot of a server after a step. Returns the ballot in which the step has voted, if it has.
@@ -92,6 +112,9 @@ impl Slots {
                 new_vote = Some(votes.add(id, ballot, &value, ballots));
             }
             votes.check_learned(id, slot, shown.chosen.as_ref(), ballots)?;
+            if slot > server.view.last_applied && !votes.learners.contains(&id) {
+                votes.learners.push(id);
+            }
         }
 
         match self.forgotten(id, slot, server, &shown, ballots, None) {
@@ -148,6 +171,7 @@ impl Slots {
         let majority = synod_lab::majority(server.config.members.len());
         let mut first_lost = None;
         for (&slot, votes) in self.slots.range_mut(server.view.last_applied + 1..) {
+            votes.learners.retain(|learner| *learner != id);
             let was_chosen = votes.chosen().is_some();
             let shown = server.slot(slot);
             for (&ballot, proposal) in &mut votes.proposals {

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use raft_project::View;
 use synod_lab::{NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
+use synod_teaching_judge::describe_stall;
 
 use crate::{
     elections::{ELECTION_SAFETY, Elections, TERMS, VOTES},
@@ -21,6 +22,7 @@ use crate::{
         milestone::Milestone,
         stores::MACHINE_SAFETY,
     },
+    stall::stall,
 };
 
 pub(crate) const PROPERTIES: &[&str] =
@@ -77,6 +79,11 @@ impl Observer<Hosted> for History {
             restarts::check_early_vote(id, before.as_ref(), server, &self.elections)?;
             self.restarts.check(id, &step.what, nodes, &self.elections, &mut self.committed)?;
         }
+
+        describe_stall(|is_healed| {
+            let servers: Vec<_> = nodes.iter().filter(|(id, _)| is_healed(*id)).collect();
+            caught(|| stall(&servers)).ok()
+        });
         Ok(())
     }
 }

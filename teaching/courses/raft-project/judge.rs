@@ -16,6 +16,7 @@ mod log;
 mod late_copies;
 mod restarts;
 mod timers;
+mod stall;
 mod rules;
 mod rare;
 

@@ -5,12 +5,13 @@
 //! three. The network may delay a duplicate for any time, so the judge tries every moment.
 use std::collections::{BTreeMap, VecDeque};
 
-use raft_project::{Index, Term};
-use synod_lab::{Effects, Input, Node, NodeId, Violation, readable};
+use raft_project::{Index, Term, View, prelude::Time};
+use synod_lab::{Effects, Input, Node, NodeId, Violation};
+use synod_teaching_judge::{TriedStep, with_tried_steps};
 
 use crate::{
     log::COMMITMENT,
-    shared::{checks::Checked, erased::Packet, hosted::Hosted},
+    shared::{checks::Checked, erased::Packet, hosted::Hosted, tried},
 };
 
 /// The judge keeps this many of the last messages of a term.
@@ -67,20 +68,33 @@ impl LateCopies {
 impl Leadership {
     fn deliver_again(&self, id: NodeId, server: &Hosted) -> Checked {
         let mut copy = server.clone();
-        for (from, packet) in &self.received {
+        for (nth, (from, packet)) in self.received.iter().enumerate() {
             copy.on_message(*from, packet, &mut Effects::default());
             if copy.view.commit_index > server.view.commit_index {
+                let View { commit_index, current_term, .. } = copy.view;
                 let message = format!(
-                    "{id} got {} from {from} in term {}, and some of its entries were overwritten later. If a duplicate of that message arrived now, in term {}, \
-                     {id} would commit entry {}",
-                    readable(packet),
-                    self.term,
-                    copy.view.current_term,
-                    copy.view.commit_index
+                    "{id} commits entry {commit_index} in term {current_term}, because of a late duplicate of a \
+                     message that it got in term {}. Some of its entries were overwritten in between",
+                    self.term
                 );
-                return Err(Violation::new(COMMITMENT, message));
+                let rows = self.rows(id, server, nth);
+                return Err(with_tried_steps(Violation::new(COMMITMENT, message), rows));
             }
         }
         Ok(())
+    }
+
+    /// Draws the messages up to this one that change the server.
+    fn rows(&self, id: NodeId, server: &Hosted, last: usize) -> Vec<TriedStep> {
+        let mut copy = server.clone();
+        let mut rows = Vec::new();
+        for (from, packet) in self.received.range(..=last) {
+            let before = copy.clone();
+            let row = tried::row(id, &mut copy, Time::ZERO, &Input::Message(*from, packet.clone()));
+            if copy != before {
+                rows.push(row);
+            }
+        }
+        rows
     }
 }

@@ -13,11 +13,13 @@ use raft_project::{RoleName, Term, View, prelude::Time};
 use synod_lab::{
     Effect, Effects, Input, Message, NodeId, Nodes, Observer, PacketId, Place, Step, StepKind, Violation,
 };
+use synod_teaching_judge::{TriedStep, with_tried_steps};
 
 use crate::shared::{
     checks::{Checked, caught},
     erased::{Packet, Timer},
     hosted::Hosted,
+    tried,
 };
 
 pub(crate) const ELECTION_TIMER: &str = "Rules for the Election Timer";
@@ -75,12 +77,6 @@ pub(crate) fn observer() -> Box<dyn Observer<Hosted>> {
 
 impl Observer<Hosted> for Timers {
     fn observe(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Checked {
-        self.check(step, nodes).map_err(|why| Violation::new(ELECTION_TIMER, why))
-    }
-}
-
-impl Timers {
-    fn check(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Result<(), String> {
         if let StepKind::Sent { packet, cause, .. } = &step.what {
             self.packets.extend(self.steps.get(cause).map(|origin| (*packet, *origin)));
         }
@@ -121,31 +117,50 @@ impl Timers {
             if let Some(what) = watched.receive(now, &before, *from, origin)
                 && watched.is_held_back(server, now, *from, message)
             {
-                return Err(held_back(id, *from, message, what));
+                return Err(held_back(id, server, now, (*from, message), what));
             }
             // These runs delay no request until its term is over, so the copy gets one that the server has
             // had before.
             if let Some((_, from, request)) = watched.request.take_if(|(asked_in, ..)| *asked_in < term)
                 && watched.is_held_back(server, now, from, &request)
             {
-                return Err(held_back(id, from, &request, "a candidate of a term that is now over"));
+                return Err(held_back(
+                    id,
+                    server,
+                    now,
+                    (from, &request),
+                    "a candidate of a term that is now over",
+                ));
             }
             if let Origin::Candidacy(asked_in) = origin {
                 watched.request = Some((asked_in, *from, message.clone()));
             }
         }
         let harm = self.deposed.iter().find(|(leader, _)| self.leaders.contains(leader));
-        harm.map_or(Ok(()), |(_, message)| Err(message.clone()))
+        harm.map_or(Ok(()), |(_, message)| Err(Violation::new(ELECTION_TIMER, message)))
     }
 }
 
 /// Returns the feedback on a message that resets the timer, and must not. `what` describes its sender.
-fn held_back(id: NodeId, from: NodeId, message: &Packet, what: &str) -> String {
-    format!(
-        "{id} has got a message ({}) from {from}, {what}. That message must not reset the election timer. Without further messages, {id} \
-         would start an election. With a duplicate of that message every {REPEAT_EVERY:?}, it would start none in {REPEAT_FOR:?}",
-        message.kind()
-    )
+fn held_back(id: NodeId, server: &Hosted, now: Duration, sent: (NodeId, &Packet), what: &str) -> Violation {
+    let (from, packet) = sent;
+    let message = format!(
+        "{id} resets its election timer when it gets a message ({}) from {from}, {what}. That message must not \
+         reset the timer, because its duplicates keep {id} from the election that it starts without them",
+        packet.kind()
+    );
+
+    let mut copy = server.clone();
+    let duplicate = Input::Message(from, packet.clone());
+    let mut rows = Vec::new();
+    for nth in 1..=2 {
+        let arrival = Time((now + nth * REPEAT_EVERY).as_nanos() as u64);
+        rows.push(tried::row(id, &mut copy, arrival, &duplicate));
+    }
+    rows.push(TriedStep::remark(&format!(
+        "a duplicate arrives every {REPEAT_EVERY:?} for {REPEAT_FOR:?}, and {id} starts no election"
+    )));
+    with_tried_steps(Violation::new(ELECTION_TIMER, message), rows)
 }
 
 impl Watched {

@@ -108,7 +108,8 @@ fn shrunk_to(pattern: Pattern, subject: &Subject, run: Run<'_>) -> Option<Counte
     // A run without the pattern floods again, and is too long to shrink.
     run.violation(subject).filter(|violation| violation.property == LOOP)?;
     let mut steps = SHRINKING_STEPS;
-    within(&mut steps, || run.shrink(subject)).flatten().map(|found| found.counterexample)
+    let found = within(&mut steps, || run.shrink(subject))?;
+    (steps > 0).then_some(found.counterexample)
 }
 
 thread_local! {

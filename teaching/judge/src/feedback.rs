@@ -4,10 +4,17 @@ use std::{
     sync::{Mutex, Once, PoisonError},
 };
 
-use synod_lab::{Counterexample, Subject, counterexample::MAX_ROWS};
+use synod_lab::{
+    Counterexample, Subject, Violation,
+    counterexample::{MAX_ROWS, replay::Until},
+};
 use synod_teaching_pointer::recording;
 
-use crate::endless::{LOOP, Run, is_flood, shortest_loop};
+use crate::{
+    endless::{LOOP, Run, is_flood, shortest_loop},
+    stall::watched,
+    tried::add_tried_steps,
+};
 
 /// The result of a part: a pass, or feedback on the failure.
 pub type Verdict = Result<(), Story>;
@@ -42,8 +49,8 @@ impl Story {
         let in_short =
             is_flood(&found.violation.property).then(|| shortest_loop(subject, &[Run::of(&found)])).flatten();
         let found = Counterexample { seed: None, ..in_short.unwrap_or(found) };
-        let max = if found.needs_timing() { TIMED_ROWS } else { MAX_ROWS };
-        let ((diagram, steps), printed) = recording(|| found.diagram(subject, max));
+        let (Drawing { diagram, steps, stall }, printed) = recording(|| Drawing::of(subject, &found));
+
         // The notes of a headline are for authors of invariants, so students do not see them.
         let headline = found.headline_parts(None);
         let mut lines = vec![match &*found.violation.property {
@@ -51,14 +58,23 @@ impl Story {
             CLAIM => found.violation.message().to_owned(),
             _ => found.violation.to_string(),
         }];
-        lines.extend(describes_run.then_some(headline.run));
-        lines.extend(headline.causes);
+        if stall.is_empty() {
+            lines.extend(describes_run.then_some(headline.run));
+            lines.extend(headline.causes);
+        } else {
+            lines.push("At the end of the run:".to_owned());
+            lines.extend(stall.iter().map(|sentence| format!("  · {sentence}")));
+        }
         lines.push(String::new());
         lines.extend(diagram);
         let text = anstream::adapter::strip_str(&lines.join("\n")).to_string();
-        let steps = if found.needs_timing() { steps.min(max) } else { steps };
         let property = Some(found.violation.property.to_string());
         Story { text, steps, run: Some(Box::new((subject, found))), property }.with_printed(&printed)
+    }
+
+    /// Describes a violation without its run.
+    pub(crate) fn undrawn(violation: &Violation) -> Story {
+        Story { property: Some(violation.property.to_string()), ..violation.to_string().into() }
     }
 
     /// Puts a sentence before the feedback.
@@ -97,6 +113,42 @@ impl Story {
             self.text += &format!("\n\n  your code printed:\n    {}", printed.join("\n    "));
         }
         self
+    }
+}
+
+/// The diagram of a run.
+struct Drawing {
+    diagram: Vec<String>,
+    steps: usize,
+    /// The sentences that say what is stuck, if anything is.
+    stall: Vec<String>,
+}
+
+impl Drawing {
+    fn of(subject: &Subject, found: &Counterexample) -> Drawing {
+        let (replayed, stall) = watched(&found.violation, || (subject.replay)(found, Until::default()));
+        let replayed = match replayed {
+            Ok(replayed) => replayed,
+            Err(error) => {
+                let diagram = vec![format!("  the run cannot be replayed: {error}")];
+                return Drawing { diagram, steps: 0, stall: Vec::new() };
+            }
+        };
+
+        if let Some(stall) = stall {
+            let rows = replayed.rows_with_liveness_phase.unwrap_or(replayed.rows);
+            let chosen = stall.chosen_rows(&rows.texts());
+            return Drawing { steps: chosen.len(), diagram: rows.lines_of(chosen), stall: stall.sentences };
+        }
+
+        let mut rows = replayed.rows;
+        add_tried_steps(&found.violation, &mut rows);
+        let (diagram, steps) = if found.needs_timing() {
+            (rows.significant_lines(TIMED_ROWS), rows.len().min(TIMED_ROWS))
+        } else {
+            (rows.last_lines(MAX_ROWS), rows.len())
+        };
+        Drawing { diagram, steps, stall: Vec::new() }
     }
 }
 

@@ -1,14 +1,10 @@
 //! Limits the work of a sweep by counts, so that a solution that floods the network gets feedback and not a
 //! timeout.
-use std::{
-    cell::Cell,
-    collections::BTreeMap,
-    marker::PhantomData,
-    panic::{self, AssertUnwindSafe},
-};
+use std::{cell::Cell, collections::BTreeMap, marker::PhantomData};
 
 use synod_lab::{
     Input, Invariants, Message, NodeId, Nodes, Observer, Place, Simulated, Step, StepKind, Violation,
+    simulator::shrinking::Monitoring,
 };
 
 use crate::endless::Chains;
@@ -106,56 +102,43 @@ impl Tally {
 }
 
 thread_local! {
-    /// The steps that runs on this thread may still take. `None` means that there is no budget.
-    static BUDGET: Cell<Option<u64>> = const { Cell::new(None) };
+    /// The steps that shrinking on this thread may still take.
+    static BUDGET: Cell<u64> = const { Cell::new(0) };
 }
-
-/// The payload with which a run unwinds when the budget is spent.
-struct Spent;
 
 /// Counts work against the budget for shrinking. Invariants that take as long as several steps call this
-/// for the difference. It unwinds if the budget is spent, so do not catch panics around it.
+/// for the difference.
 #[doc(hidden)]
 pub fn spend_steps(steps: u64) {
-    match BUDGET.get() {
-        // A violation would end only this run, and the shrinker would still set up each of its remaining
-        // candidates.
-        Some(0) => panic::resume_unwind(Box::new(Spent)),
-        Some(left) => BUDGET.set(Some(left.saturating_sub(steps))),
-        None => {}
-    }
+    BUDGET.set(BUDGET.get().saturating_sub(steps));
 }
 
-/// Lets all counted runs of `work` take `steps` together, and subtracts what they took. If they need more,
-/// `work` is abandoned, and the result is `None`.
-pub(crate) fn within<T>(steps: &mut u64, work: impl FnOnce() -> T) -> Option<T> {
-    BUDGET.set(Some(*steps));
-    let result = panic::catch_unwind(AssertUnwindSafe(work));
-    *steps = BUDGET.take().unwrap_or(0);
-    match result {
-        Ok(result) => Some(result),
-        Err(payload) if payload.is::<Spent>() => None,
-        Err(payload) => panic::resume_unwind(payload),
-    }
+/// Lets all counted runs of `shrink` take `steps` together, and subtracts what they took. When the steps are
+/// spent, shrinking ends with the shortest run so far.
+pub(crate) fn within<T>(steps: &mut u64, shrink: impl FnOnce() -> T) -> T {
+    BUDGET.set(*steps);
+    let _monitoring = Monitoring::start(|_| BUDGET.get() > 0);
+    let shrunk = shrink();
+    *steps = BUDGET.get();
+    shrunk
 }
 
 #[cfg(test)]
 mod tests {
+    use synod_lab::simulator::shrinking::{Progress, report_progress};
+
     use super::{spend_steps, within};
 
     #[test]
-    fn work_ends_at_the_first_step_beyond_its_budget() {
-        let (mut budget, mut taken) = (5, 0);
-        let mut take_three = || {
-            for _ in 0..3 {
-                spend_steps(1);
-                taken += 1;
-            }
+    fn shrinking_ends_after_the_try_that_spends_its_budget() {
+        let (mut budget, mut tries) = (7, 0);
+        let mut try_once = || {
+            spend_steps(3);
+            tries += 1;
+            report_progress(Progress { tries, length: 1 })
         };
-        assert_eq!(within(&mut budget, &mut take_three), Some(()));
-        assert_eq!(within(&mut budget, &mut take_three), None);
-        // A run outside of `within` has no budget.
-        take_three();
-        assert_eq!((budget, taken), (0, 8));
+        assert!(within(&mut budget, &mut try_once));
+        within(&mut budget, || (0..10).all(|_| try_once()));
+        assert_eq!((budget, tries), (0, 3));
     }
 }

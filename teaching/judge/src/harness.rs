@@ -13,12 +13,17 @@ use std::{
     time::Duration,
 };
 
-use anstream::{eprintln, println};
+use anstream::{eprintln, print, println};
+use cpu_time::ProcessTime;
 use synod_lab::styles::{BAD, DIM, GOOD};
 use synod_teaching_pointer::{Functions, install, plant};
 
 use crate::{
-    Story, Trial, Verdict, feedback::caught, play::play, recorded::RECORDING, trial::ASKED_FOR_SEEDS,
+    Story, Trial, Verdict,
+    feedback::caught,
+    play::play,
+    recorded::RECORDING,
+    trial::{ASKED_FOR_SEEDS, HAS_FAILED},
 };
 
 /// A part of a lab, as `lab.toml` describes it.
@@ -44,7 +49,7 @@ const FAILURES: &str = "synod-failures";
 /// | `--holds PART` | checks one part, and answers by its exit code. `--status` starts this for each part |
 /// | `--play …` | opens the debugger, for `cargo lab play` |
 /// | `--record` | prints the text of `recorded.json`, for `cargo lab record` |
-/// | `--grade PART` | reads `FIRST_SEED JOBS` from stdin, and prints the verdict as JSON |
+/// | `--grade PART` | reads `FIRST_SEED JOBS SECONDS` from stdin, and prints verdicts as lines of JSON, of which the last counts |
 /// | `--first-loss FIRST_SEED…` | checks all parts without seeds and then with these, up to the first that fails, for `cargo lab mutate` |
 pub fn main(functions: Functions, parts: &[Part]) -> ExitCode {
     // The given code calls the student's functions through this table of pointers.
@@ -73,7 +78,11 @@ fn test(parts: &[Part], word: &str) -> bool {
     }
     println!();
     for (part, done) in chosen.iter().zip(1..) {
-        let verdict = check_with_timeout(part);
+        let report = |feedback: &Story| {
+            let violation = feedback.text.lines().next().unwrap_or_default();
+            println!("  {DIM}{violation}\n  Looking for a short run that shows this…{DIM:#}");
+        };
+        let verdict = check_in_time(part, &Trial { report, ..Trial::new(0, None) }, TIME_LIMIT);
         println!("{}", row(part, Some(verdict.is_ok())));
         if let Err(feedback) = verdict {
             print_feedback(part, &feedback);
@@ -93,8 +102,10 @@ fn test(parts: &[Part], word: &str) -> bool {
             let _ = fs::remove_file(last);
         }
     }
-    let points = |parts: &mut dyn Iterator<Item = &Part>| parts.map(|part| part.points).sum::<u32>();
-    println!("\n{} of {} points\n", points(&mut chosen.into_iter()), points(&mut parts.iter()));
+
+    let points: u32 = chosen.iter().map(|part| part.points).sum();
+    let scope = if chosen.len() < parts.len() { " in these parts" } else { "" };
+    println!("\n{points} of {points} points{scope}\n");
     true
 }
 
@@ -139,8 +150,8 @@ fn status(parts: &[Part], words: &[&str]) -> bool {
         let holds = match is_checked.then(|| holds_in_a_process(part)).transpose() {
             Ok(holds) => holds,
             Err(why) => {
-                println!("{why}\n\nThe remaining parts were not checked. The grader checks each of them.");
-                return false;
+                println!("{why}");
+                process::exit(10);
             }
         };
         println!("{}", row(part, holds));
@@ -157,27 +168,28 @@ fn status(parts: &[Part], words: &[&str]) -> bool {
 /// Checks a part in a process of its own, as the grader does, so that a stack overflow costs only that part.
 ///
 /// # Errors
-/// The process cannot be started, or the part does not end. Each further part might take as long.
+/// The process cannot be started, or was killed. Both are faults of the machine, for which `synod` has the
+/// exit code 10.
 fn holds_in_a_process(part: &Part) -> Result<bool, String> {
     let ended =
         env::current_exe().and_then(|program| Command::new(program).args(["--holds", part.name]).output());
     let ended = ended.map_err(|error| format!("the judge cannot start itself: {error}"))?;
-    // SIGKILL comes from the machine, and `synod` has the exit code 10 for its faults.
     #[cfg(unix)]
     if std::os::unix::process::ExitStatusExt::signal(&ended.status) == Some(9) {
-        println!("{} was not checked, because its process was killed. Is there enough memory?", part.name);
-        process::exit(10);
+        let name = part.name;
+        return Err(format!(
+            "{name} was not checked, because its process was killed. Is there enough memory?"
+        ));
     }
-    // Only the timeout prints something.
-    match String::from_utf8_lossy(&ended.stdout).trim() {
-        "" => Ok(ended.status.success()),
-        timeout => Err(timeout.to_owned()),
-    }
+
+    // Only the time limit prints something.
+    print!("{}", String::from_utf8_lossy(&ended.stdout));
+    Ok(ended.status.success())
 }
 
 /// No feedback is shown, so no counterexample is shrunk.
 fn holds_here(part: &Part) -> bool {
-    check_in_time(part, &Trial { shrinks: false, ..Trial::new(0, None) }).is_ok()
+    check_in_time(part, &Trial { shrinks: false, ..Trial::new(0, None) }, TIME_LIMIT).is_ok()
 }
 
 /// `holds` is `None` for a part that was not checked.
@@ -192,14 +204,18 @@ fn row(Part { name, points, .. }: &Part, holds: Option<bool>) -> String {
 /// The seeds come through stdin, so that no list of processes shows them.
 fn grade(part: Option<&Part>) -> Option<()> {
     let line = io::stdin().lines().next()?.ok()?;
-    let (first_seed, jobs) = line.split_once(' ')?;
-    let trial = Trial::new(first_seed.parse().ok()?, jobs.parse().ok());
-    // Only on Unix can the grader limit the time of this process.
-    let verdict = if cfg!(unix) { check_part(part?, &trial) } else { check_in_time(part?, &trial) };
-    let feedback = verdict.err();
-    let feedback =
-        feedback.map(|feedback| serde_json::json!({ "text": feedback.text, "steps": feedback.steps }));
-    println!("{}", feedback.unwrap_or_default());
+    let [first_seed, jobs, seconds] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
+    let report = |Story { text, steps, .. }: &Story| {
+        println!("{}", serde_json::json!({ "text": text, "steps": steps }));
+    };
+    let trial = Trial { report, ..Trial::new(first_seed.parse().ok()?, jobs.parse().ok()) };
+
+    // On Unix the grader limits the time of this process itself.
+    let limit = if cfg!(unix) { Duration::MAX } else { Duration::from_secs(seconds.parse().ok()?) };
+    match check_in_time(part?, &trial, limit) {
+        Ok(()) => println!("null"),
+        Err(feedback) => report(&feedback),
+    }
     Some(())
 }
 
@@ -209,7 +225,7 @@ fn grade(part: Option<&Part>) -> Option<()> {
 fn first_loss(parts: &[Part], first_seeds: &[&str]) -> bool {
     let holds = |part: &Part, first_seed: Option<u64>| {
         println!("{} {}", if first_seed.is_some() { "seeds" } else { "script" }, part.name);
-        let verdict = check_part(part, &Trial { first_seed, jobs: Some(1), shrinks: false });
+        let verdict = check_part(part, &Trial { first_seed, shrinks: false, ..Trial::new(0, Some(1)) });
         verdict
             .map_err(|feedback| println!("why {}", feedback.text.lines().next().unwrap_or_default()))
             .is_ok()
@@ -229,7 +245,7 @@ fn first_loss(parts: &[Part], first_seeds: &[&str]) -> bool {
 fn record(parts: &[Part]) -> Verdict {
     let recording = || RECORDING.lock().unwrap_or_else(PoisonError::into_inner);
     *recording() = Some(BTreeMap::new());
-    let trial = Trial { first_seed: None, jobs: None, shrinks: false };
+    let trial = Trial { first_seed: None, shrinks: false, ..Trial::new(0, None) };
     parts.iter().try_for_each(|part| check_part(part, &trial))?;
     println!("{}", serde_json::to_string_pretty(&*recording()).map_err(|error| error.to_string())?);
     Ok(())
@@ -242,27 +258,68 @@ fn check_part(part: &Part, trial: &Trial) -> Verdict {
     caught(|| (part.judge)(trial))?
 }
 
-/// A part takes seconds. A function that never returns cannot be counted or stopped, so the process ends
-/// after this time.
-const PART_TIMEOUT: Duration = Duration::from_secs(120);
+/// A function that never returns cannot be counted or stopped, so the process ends after this much processor
+/// time in one part. The grader's default is the same.
+const TIME_LIMIT: Duration = Duration::from_secs(60);
 
 /// Checks a part with the public seeds, and ends the process if that does not end.
 pub(crate) fn check_with_timeout(part: &Part) -> Verdict {
-    check_in_time(part, &Trial::new(0, None))
+    check_in_time(part, &Trial::new(0, None), TIME_LIMIT)
 }
 
-fn check_in_time(part: &Part, trial: &Trial) -> Verdict {
-    let (is_judging, ended) = mpsc::channel::<()>();
+fn check_in_time(part: &Part, trial: &Trial, limit: Duration) -> Verdict {
     let name = part.name;
-    thread::spawn(move || {
-        if ended.recv_timeout(PART_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
-            println!(
-                "{BAD}✗ {name}{BAD:#} has not ended after {PART_TIMEOUT:?}: does one of your functions loop for ever?"
-            );
-            process::exit(1);
-        }
-    });
-    let verdict = check_part(part, trial);
-    drop(is_judging);
-    verdict
+    let give_up = move || {
+        let why = if HAS_FAILED.load(Ordering::Relaxed) {
+            "It fails, and no short run was found that shows why"
+        } else {
+            "Does one of your functions loop for ever?"
+        };
+        println!("{BAD}✗ {name}{BAD:#} did not end within {} s of processor time. {why}", limit.as_secs());
+        process::exit(1);
+    };
+
+    HAS_FAILED.store(false, Ordering::Relaxed);
+    within_processor_time(limit, give_up, || check_part(part, trial))
+}
+
+/// Runs `work`, and calls `give_up` on another thread if the process spends `limit` meanwhile. A busy machine
+/// takes none of that time.
+fn within_processor_time<T>(limit: Duration, give_up: impl FnOnce() + Send, work: impl FnOnce() -> T) -> T {
+    const POLL_INTERVAL: Duration = Duration::from_millis(100);
+    let began = ProcessTime::now();
+    let (is_working, ended) = mpsc::channel::<()>();
+    thread::scope(|scope| {
+        scope.spawn(move || {
+            while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                if began.elapsed() > limit {
+                    return give_up();
+                }
+            }
+        });
+        let _is_working = is_working;
+        work()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::AtomicBool;
+
+    use super::*;
+
+    #[test]
+    fn work_that_spins_is_given_up_and_work_that_waits_is_not() {
+        let limit = Duration::from_millis(200);
+        let is_given_up = AtomicBool::new(false);
+        let give_up = || is_given_up.store(true, Ordering::Relaxed);
+
+        within_processor_time(limit, give_up, || thread::park_timeout(2 * limit));
+        assert!(!is_given_up.load(Ordering::Relaxed));
+
+        let began = ProcessTime::now();
+        let spin = || while !is_given_up.load(Ordering::Relaxed) && began.elapsed() < 100 * limit {};
+        within_processor_time(limit, give_up, spin);
+        assert!(is_given_up.load(Ordering::Relaxed));
+    }
 }

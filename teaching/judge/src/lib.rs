@@ -19,6 +19,11 @@
 mod feedback;
 pub use feedback::{CLAIM, Story, Verdict, check_claim};
 
+mod stall;
+pub use stall::{Stall, describe_stall};
+mod tried;
+pub use tried::{TriedStep, with_tried_steps};
+
 mod trial;
 pub use trial::{Sweep, Trial, explore, explore_up_to_limit, timed};
 

@@ -11,9 +11,8 @@ use synod_lab::{
     draw::draw,
     explore::{Limits, explore_with_invariants},
     simulate,
-    simulator::{CONVERGENCE, Config, Outcome, Site},
+    simulator::{Config, Outcome, Site},
     sweep::{self, Options, Progress, plan::Seeds, tally::Violated},
-    verdict::{LIVENESS, TERMINATION},
 };
 use synod_model_check::Scope;
 
@@ -22,6 +21,7 @@ use crate::{
     endless::{Run, is_flood, shortest_loop},
     feedback::caught,
     flood::within,
+    stall::PROGRESS,
 };
 
 /// The seeds and the threads with which a part is checked.
@@ -34,14 +34,19 @@ pub struct Trial {
     pub(crate) jobs: Option<usize>,
     /// Whether a sweep shrinks a run that fails. The feedback for a mutant is never read.
     pub(crate) shrinks: bool,
+    /// Gets a violation before it is shrunk, so that a time limit can cost only the diagram.
+    pub(crate) report: fn(&Story),
 }
 
 /// Set when a part asks for seeds. The verdict of any other part is the same with every secret.
 pub(crate) static ASKED_FOR_SEEDS: AtomicBool = AtomicBool::new(false);
 
+/// Set when a sweep has found a violation. A time limit then blames no loop.
+pub(crate) static HAS_FAILED: AtomicBool = AtomicBool::new(false);
+
 impl Trial {
     pub(crate) fn new(first_seed: u64, jobs: Option<usize>) -> Trial {
-        Trial { first_seed: Some(first_seed), jobs, shrinks: true }
+        Trial { first_seed: Some(first_seed), jobs, shrinks: true, report: |_| {} }
     }
 
     /// Returns `count` seeds. All random choices of a part must come from them.
@@ -56,7 +61,7 @@ impl Trial {
         let Range { start: from, end: to } = self.seeds(seeds);
         let options =
             Options { jobs: self.jobs, keep_going: true, ..Options::new(subject, Seeds { from, to }) };
-        Sweep { subject, options, ignored: &[], shrinks: self.shrinks }
+        Sweep { subject, options, ignored: &[], trial: *self }
     }
 
     /// Checks this many random cases of plain functions. `case` also gets the number of the case, from 0 on:
@@ -121,7 +126,7 @@ pub struct Sweep {
     subject: &'static Subject,
     options: Options,
     ignored: &'static [&'static str],
-    shrinks: bool,
+    trial: Trial,
 }
 
 /// If a counterexample has more steps than this, the next seeds that fail are shrunk too, up to
@@ -151,7 +156,7 @@ impl Sweep {
 
     /// Ignores failures of liveness and convergence. Another part should check those.
     pub fn safety_only(self) -> Sweep {
-        Sweep { ignored: &[LIVENESS, TERMINATION, CONVERGENCE], ..self }
+        Sweep { ignored: PROGRESS, ..self }
     }
 
     /// Runs the seeds.
@@ -159,27 +164,43 @@ impl Sweep {
     /// # Errors
     /// The shrunk counterexample of a seed that fails.
     pub fn run(&self) -> Verdict {
-        let Seeds { mut from, to } = self.options.seeds;
-        let mut candidates: Vec<Story> = Vec::new();
+        let Seeds { from, to } = self.options.seeds;
+        let Some(first) = self.first_violated(from..to)? else { return Ok(()) };
+        HAS_FAILED.store(true, Ordering::Relaxed);
+        (self.trial.report)(&Story::undrawn(&first.violation));
+
         let mut budget = SHRINKING_STEPS;
-        while candidates.len() < MAX_SHRUNK && candidates.iter().all(|feedback| feedback.steps > SHORT) {
-            let Some(violated) = self.first_violated(from..to)? else { break };
-            // A run that failed for flooding the network is too long to shrink.
-            let may_shrink = self.shrinks && !is_flood(&violated.violation.property);
-            match may_shrink
-                .then(|| within(&mut budget, || self.shrink_seed(violated.seed)))
-                .flatten()
-                .flatten()
-            {
-                Some(found) => candidates.push(Story::of(self.subject, found)),
-                None if candidates.is_empty() => {
-                    return Err(self.feedback_without_shrinking(&violated, may_shrink));
-                }
-                None => break,
-            }
-            from = violated.seed + 1;
+        let Some(mut shortest) = self.shrunk(&first, &mut budget) else {
+            return Err(self.feedback_without_shrinking(&first));
+        };
+        if shortest.steps > SHORT && budget == 0 {
+            // The end of the timed run may say more than a long list that is only partly shrunk.
+            let unshrunk = self.feedback_without_shrinking(&first);
+            return Err(if unshrunk.run.is_some() { unshrunk } else { shortest });
         }
-        candidates.into_iter().min_by_key(|feedback| feedback.steps).map_or(Ok(()), Err)
+
+        let mut seed = first.seed;
+        for _ in 1..MAX_SHRUNK {
+            if shortest.steps <= SHORT || budget == 0 {
+                break;
+            }
+            let Some(next) = self.first_violated(seed + 1..to)? else { break };
+            let Some(feedback) = self.shrunk(&next, &mut budget) else { break };
+            if feedback.steps < shortest.steps {
+                shortest = feedback;
+            }
+            seed = next.seed;
+        }
+        Err(shortest)
+    }
+
+    /// A run that failed for flooding the network is too long to shrink.
+    fn shrunk(&self, Violated { seed, violation }: &Violated, budget: &mut u64) -> Option<Story> {
+        if !self.trial.shrinks || is_flood(&violation.property) {
+            return None;
+        }
+        let found = within(budget, || self.shrink_seed(*seed))?;
+        Some(Story::of(self.subject, found))
     }
 
     fn config(&self, seed: u64) -> Config {
@@ -197,12 +218,12 @@ impl Sweep {
         Some(timed.or_else(untimed)?.counterexample)
     }
 
-    /// Describes the violation, and draws the end of its run if `may_draw` is set and the run is short. Of a
-    /// flood of messages, it draws the loop.
-    fn feedback_without_shrinking(&self, Violated { seed, violation }: &Violated, may_draw: bool) -> Story {
+    /// Describes the violation, and draws the end of its run if that is short. Of a flood of messages, it
+    /// draws the loop.
+    fn feedback_without_shrinking(&self, Violated { seed, violation }: &Violated) -> Story {
         let config = self.config(*seed);
         let node = (self.subject.random_node_settings)(&config);
-        if self.shrinks && is_flood(&violation.property) {
+        if self.trial.shrinks && is_flood(&violation.property) {
             let untimed = self.options.untimed_config(self.subject, &config);
             let mut runs = vec![Run::Timed(&config, &node)];
             runs.extend(untimed.as_ref().map(Run::Untimed));
@@ -210,6 +231,7 @@ impl Sweep {
                 return Story::of(self.subject, found);
             }
         }
+        let may_draw = self.trial.shrinks && !is_flood(&violation.property);
         let ended = may_draw.then(|| (self.subject.simulate)(&config, &node).ok()).flatten();
         match ended.filter(|it| it.counts.steps <= MAX_DRAWN_STEPS).and_then(|it| it.violation) {
             Some(violation) => {
@@ -220,7 +242,7 @@ impl Sweep {
                     Counterexample { seed: None, nodes, node, violation, course: schedule },
                 )
             }
-            None => Story { property: Some(violation.property.to_string()), ..violation.to_string().into() },
+            None => Story::undrawn(violation),
         }
     }
 
@@ -300,9 +322,7 @@ fn is_exhausted<A: Simulated>(scope: Scope<A::Node>) -> Result<bool, Story> {
     // A diagram comes from a replay, whose clocks differ from those of the search. If the replay violates
     // nothing, its diagram shows timestamps and answers that contradict the violation.
     if has_clocks && !found.can_be_replayed {
-        let violation = found.counterexample.violation;
-        let text = format!("{violation}\n\n{NO_DIAGRAM}");
-        return Err(Story { property: Some(violation.property.to_string()), ..text.into() });
+        return Err(Story::undrawn(&found.counterexample.violation).before(NO_DIAGRAM));
     }
     Err(Story::of(subject::<A>(), found.counterexample))
 }

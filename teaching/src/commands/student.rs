@@ -1,14 +1,19 @@
 //! The subcommands that a student runs in a project.
 use std::{
     fs,
-    io::{self, Write},
     path::{Path, PathBuf},
     process::Command,
 };
 
 use crate::{
-    Checkout, DeskOptions, Error, Format, Lab, Project, Result, Submission, grader::cargo, hand_in, hints,
-    kills, open_labs::Grader, project::SOLUTION, rules::admitted, submission::claimed_lab,
+    Checkout, DeskOptions, Error, Format, Lab, Project, Result, Submission,
+    grader::cargo,
+    hand_in, hints, kills,
+    marking::progress,
+    open_labs::{Grader, NodeSubmission},
+    project::SOLUTION,
+    rules::admitted,
+    submission::claimed_lab,
 };
 
 /// Returns the lab of the project that has this folder in it, and the project's own folder.
@@ -37,14 +42,15 @@ pub(super) fn status(
     if lab.is_open {
         let failures = folder.join("synod-failures");
         let grader = Grader::open(checkout, &chosen, &DeskOptions::new(checkout.build_dir()), has_judge)?;
+        let submission = NodeSubmission::read(&folder, &lab.name);
         let grade =
-            grader.grade(&folder, Some(&failures), &|part| drop(writeln!(io::stderr(), "testing {part}")))?;
-        grader.kills.check()?;
+            grader.grade(&submission, Some(&failures), &|part| progress(&format!("testing {part}")))?;
+        kills::check(&grade)?;
         if let Some((part, _)) = grade.failed().next() {
             // Without this file, `hint` takes the first part.
             let _ = fs::write(failures.join("last"), part);
         }
-        return print(&Format::Text.write(std::slice::from_ref(&grade))).map(|()| grade.points == grade.of);
+        return print(&Format::Text.write(std::slice::from_ref(&grade))).map(|()| grade.is_full());
     }
     // The grader refuses a solution with a forbidden word, such as `extern`, so the student gets the same
     // verdict here.
@@ -88,11 +94,10 @@ pub(super) fn hint(
     };
     let name = part.or(failed_last).unwrap_or_else(|| lab.parts[0].name.clone());
     let Some(part) = lab.parts.iter().find(|part| part.name == name) else {
-        let names: Vec<&str> = lab.parts.iter().map(|part| part.name.as_str()).collect();
         return Err(Error::Usage(format!(
             "{} has no part {name:?}; its parts are {}",
             lab.name,
-            names.join(", ")
+            lab.part_names()
         )));
     };
     Ok(hints::hint(part, level))

@@ -2,13 +2,17 @@
 //! its lab is cut from.
 use std::{collections::BTreeMap, fs};
 
-use super::{archive, program, repository::root_manifest};
+use clap::ValueEnum;
+
+use super::{program, repository::root_manifest};
 use crate::{
-    Bodies, Checkout, Error, Lab, Project, Result,
+    Bodies, Checkout, Error, Lab, Project, Result, archive,
     checkout::{COURSES, Files},
+    formats::Reveal,
     giveaways,
     manifests::{LIBRARY, Layout, pinned_versions},
     open_labs::{FOLDER as OPEN, Language},
+    plan::Plan,
     project::SOLUTION,
 };
 
@@ -25,6 +29,7 @@ pub(super) struct Assignment<'a> {
     /// The words of `--part`.
     pub(super) parts: &'a [String],
     pub(super) secret: Option<&'a str>,
+    pub(super) reveal: Reveal,
     /// The language of an open lab.
     pub(super) language: Language,
 }
@@ -41,6 +46,7 @@ impl Assignment<'_> {
         texts.insert("Cargo.toml".into(), root_manifest(&needs, &library, &[]));
         texts.extend(pinned_versions(checkout)?);
         texts.extend(self.scripts(checkout)?);
+        texts.insert("plan.toml".into(), Plan::text_for(self.lab));
         texts.extend(self.secret.map(|secret| ("secret".into(), secret.into())));
         let mut files: BTreeMap<String, Vec<u8>> =
             library.files().map(|(path, bytes)| (format!("{LIBRARY}/{path}"), bytes.into())).collect();
@@ -66,9 +72,13 @@ impl Assignment<'_> {
     fn scripts(&self, checkout: &Checkout) -> Result<Files> {
         // `Lab::only` has found each word in the name of a part, so the shell can read no word as code.
         let parts: String = self.parts.iter().map(|word| format!(" --part '{word}'")).collect();
+        let reveal = self.reveal.to_possible_value().unwrap_or_default();
         let common = include_str!("../../template/gradescope/common.sh")
             .replace("RUST_VERSION", &checkout.rust_version()?)
-            .replace("ARGUMENTS", &format!("--lab {}{parts}", self.lab.name));
+            .replace(
+                "ARGUMENTS",
+                &format!("--lab {} --reveal-secret {}{parts}", self.lab.name, reveal.get_name()),
+            );
         // The starter code of an open lab loses points, and the solution of another lab must not.
         let (example, exit_code) = match self.lab.is_open {
             true => (format!("{}/{OPEN}/empty/{:?}", program::LABS, self.language).to_lowercase(), "1"),
@@ -119,13 +129,21 @@ mod tests {
     fn only_a_finished_grading_leaves_results() {
         let checkout = Checkout::open(None).unwrap();
         let lab = &checkout.lab("ping").unwrap();
-        let assignment =
-            Assignment { lab, parts: &["pong".into()], secret: None, language: Language::Python };
+        let assignment = Assignment {
+            lab,
+            parts: &["pong".into()],
+            secret: None,
+            reveal: Reveal::AtOnce,
+            language: Language::Python,
+        };
         let temporary = tempfile::tempdir().unwrap();
         let root = temporary.path();
         write_all(&root.join("source"), assignment.scripts(&checkout).unwrap(), None).unwrap();
         for (grader, expected) in [
-            ("echo \"$SYNOD_SECRET: $4 $5 $6 $7\"; exit 1", Some("a b: --lab ping --part pong\n")),
+            (
+                "echo \"$SYNOD_SECRET: $4 $5 $6 $7 $8 $9\"; exit 1",
+                Some("a b: --lab ping --reveal-secret at-once --part pong\n"),
+            ),
             ("echo half; exit 10", None),
             ("exit 1", None),
             ("echo 'after a SIGKILL'; exit 1", Some("after a SIGKILL\n")),

@@ -5,7 +5,8 @@
 //! the files for its lines.
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{plans::Plans, repository::Repository};
+use super::repository::Repository;
+use crate::plan::Plans;
 use crate::{
     Bodies, Checkout, Error, Lab, Project, Result,
     giveaways::{self, Giveaways},

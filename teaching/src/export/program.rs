@@ -62,19 +62,21 @@ pub(super) fn open_lab(checkout: &Checkout, lab: &Lab, has_hints: bool) -> Resul
     }
     let path = format!("{OPEN}/{}/lab.toml", lab.name);
     let description = checkout.read(&path)?.parse().map_err(|error| lab.wrong(format!("{error}")))?;
-    files.insert(path, without_solution(description, has_hints));
+    files.insert(path, without_solution(description, lab, has_hints));
     Ok(files.into_iter().map(|(path, text)| (format!("{LABS}/{path}"), text)).collect())
 }
 
-/// Writes a `lab.toml` without its mistakes, which quote the solution.
-fn without_solution(mut description: Table, has_hints: bool) -> String {
+/// Writes a `lab.toml` with the points of `lab`, and without its mistakes, which quote the solution.
+fn without_solution(mut description: Table, lab: &Lab, has_hints: bool) -> String {
     description.remove("mistake");
     description.remove("borrows");
     let parts = description.remove("part");
     let lines = |table: &Table| table.iter().map(|(key, value)| toml_line(key, value)).collect::<String>();
     let mut text = lines(&description);
-    for part in parts.iter().filter_map(Value::as_array).flatten().filter_map(Value::as_table) {
+    let parts = parts.iter().filter_map(Value::as_array).flatten().filter_map(Value::as_table);
+    for (part, weighted) in parts.zip(&lab.parts) {
         let mut part = part.clone();
+        part.insert("points".into(), weighted.points.into());
         if !has_hints {
             part.insert("hints".into(), vec!["This course gives no hints."; 3].into());
         }

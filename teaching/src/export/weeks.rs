@@ -1,6 +1,5 @@
 //! The chapters of the course, and the other pages, that an exported repository gets.
-use super::plans::Week;
-use crate::{Checkout, Lab, Result, checkout::Files};
+use crate::{Checkout, Error, Lab, Result, checkout::Files, plan::Week};
 
 const FOLDER: &str = "docs/course";
 
@@ -25,6 +24,18 @@ pub(super) fn chapters(checkout: &Checkout, labs: &[Lab], book: Option<&str>) ->
         }
     }
     Ok(files)
+}
+
+/// Fails if a week names a chapter that the course lacks.
+pub(super) fn check(checkout: &Checkout, weeks: &[Week]) -> Result {
+    let known: Vec<u32> = checkout.entries(FOLDER)?.iter().filter_map(|name| chapter_number(name)).collect();
+    match weeks.iter().flat_map(|week| &week.chapters).find(|chapter| !known.contains(chapter)) {
+        Some(chapter) => Err(Error::Usage(format!(
+            "--plan: there is no chapter {chapter}; they go from 1 to {}",
+            known.len()
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Returns the 8 of `08-impossibility.md`. The page of answers has no number.

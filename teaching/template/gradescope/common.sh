@@ -12,5 +12,6 @@ grade() (
     fi
     # A container sees all cores of its host, and each thread needs memory.
     CARGO_BUILD_JOBS=${CARGO_BUILD_JOBS:-2} "$root/build/grader/debug/synod" lab grade "$1" ARGUMENTS \
+        --plan "$root/source/plan.toml" \
         --format gradescope --jobs 2 --path "$root/source/given/labs" --build-dir "$root/build/labs"
 )

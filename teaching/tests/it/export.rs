@@ -315,7 +315,7 @@ fn a_refused_export_writes_nothing() {
     error: nothing was written, because the given code of raft-tests solves raft-spec. Leave one of them out, or take the lab raft-project, in which students write all of Raft, or a --plan: four-weeks, paxos-four-weeks, thirteen-weeks, weekend
     error: nothing was written, because the given code of raft-log solves raft-project. Leave one of them out, or take a --plan: four-weeks, paxos-four-weeks, thirteen-weeks, weekend
     error: nothing was written, because the given code of raft-election solves open-raft. Leave one of them out, or take a --plan: four-weeks, paxos-four-weeks, thirteen-weeks, weekend
-    error: there is no plan "week"; the plans are four-weeks, paxos-four-weeks, thirteen-weeks, weekend
+    error: there is no plan "week"; the plans are four-weeks, paxos-four-weeks, thirteen-weeks, weekend, or a .toml file of your own
     error: there is no lab "pong"
     error: these labs are written in Rust; the labs named open-… take other languages
     error: invalid value 'synod.whl' for '--wheel <URL>': give an https:// address that a student's machine can reach

@@ -14,6 +14,7 @@ use synod_tests_child::Program;
 use crate::{command, folder, lab, run_to_end};
 
 mod exported;
+mod gradebook;
 #[cfg(feature = "grading-tests")]
 mod feedback;
 mod kills;
@@ -85,7 +86,7 @@ fn a_bad_submission_gets_the_reason_and_the_others_are_graded() {
         ("changes-tests", solution("return;"), 10, "tests/lab.rs differs from the lab's"),
         ("takes-another-name", solution(""), 100, "Cargo.toml names the lab \\\"raft-election\\\""),
         ("is-empty", String::new(), 0, "there is no file src/solution.rs"),
-        ("links", String::new(), 0, "a link to a file outside of the submission"),
+        ("links", String::new(), 0, "there is no file src/solution.rs; found: src/solution.rs is a link"),
         ("index.html", String::new(), 0, "there is no file src/solution.rs; found: index.html"),
         ("not-saved.rs", "\n".into(), 0, "not-saved.rs is empty"),
         ("ada_4711_solution-1.rs", solution(""), 100, "was graded as src/solution.rs"),
@@ -111,7 +112,9 @@ fn a_bad_submission_gets_the_reason_and_the_others_are_graded() {
     let grades: Vec<Value> = serde_json::from_str(&text).unwrap();
     assert_eq!(grades.len(), class.len());
     for (grade, (name, _, points, says)) in grades.iter().zip(&class) {
-        let is_right = grade["submission"] == *name && grade["points"] == *points;
+        // A submission without a solution gets no number.
+        let expected = if says.contains("there is no file") { Value::Null } else { (*points).into() };
+        let is_right = grade["submission"] == *name && grade["points"] == expected;
         assert!(
             is_right && grade.to_string().contains(says),
             "{name} should get {points} and say {says}: {grade:#}"

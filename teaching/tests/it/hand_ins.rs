@@ -1,11 +1,11 @@
 //! The grader finds a solution in what learning platforms export. Nothing is built here.
-use std::{fs, io::Write};
+use std::fs;
 
-use flate2::{Compression, Crc, write::DeflateEncoder};
+use flate2::{Compression, write::GzEncoder};
 use insta::assert_snapshot;
 use synod_teaching::{Checkout, Project, Submission};
 
-use crate::folder;
+use crate::{Files, folder, zip};
 
 const SOLUTION: &[u8] = b"fn solved() {}";
 /// The rules refuse this text, so a test notices if it is taken for the solution.
@@ -13,31 +13,14 @@ const OTHER: &[u8] = b"mod other;";
 const PING: &[u8] = b"package.metadata.synod.lab = 'ping'";
 const SWIM: &[u8] = b"package.metadata.synod.lab = 'swim'";
 
-type Files<'a> = &'a [(&'a str, &'a [u8])];
-
-/// Returns a zip archive of deflated files.
-fn zip(files: Files<'_>) -> Vec<u8> {
-    let mut archive = Vec::new();
-    let mut directory = Vec::new();
-    let short = |it: usize| (it as u16).to_le_bytes();
-    let long = |it: usize| (it as u32).to_le_bytes();
+fn tar_gz(files: Files<'_>) -> Vec<u8> {
+    let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
     for (name, content) in files {
-        let mut encoder = DeflateEncoder::new(Vec::new(), Compression::fast());
-        let mut crc = Crc::new();
-        encoder.write_all(content).unwrap();
-        crc.update(content);
-        let deflated = encoder.finish().unwrap();
-        let sizes = [crc.sum().to_le_bytes(), long(deflated.len()), long(content.len())].concat();
-        let fields = [&[20, 0, 0, 0, 8, 0, 0, 0, 0, 0][..], &sizes, &short(name.len()), &[0; 2]].concat();
-        directory.extend(
-            [b"PK\x01\x02\x14\x00", &fields[..], &[0; 10], &long(archive.len()), name.as_bytes()].concat(),
-        );
-        archive.extend([b"PK\x03\x04", &fields[..], name.as_bytes(), &deflated].concat());
+        let mut header = tar::Header::new_gnu();
+        header.set_size(content.len() as u64);
+        archive.append_data(&mut header, format!("./{name}"), *content).unwrap();
     }
-    let count = short(files.len());
-    let size = long(directory.len());
-    let start = long(archive.len());
-    [&archive[..], &directory, b"PK\x05\x06\0\0\0\0", &count, &count, &size, &start, &[0; 2]].concat()
+    archive.into_inner().unwrap().finish().unwrap()
 }
 
 fn ping() -> Project {
@@ -59,7 +42,7 @@ fn read(test: &str, project: &Project, files: Files<'_>) -> Result<String, Strin
 #[test]
 fn a_nested_zipped_or_renamed_solution_is_graded_with_a_note() {
     let project = zip(&[
-        ("p/src/lib.rs", OTHER),
+        ("p/src/other.rs", OTHER),
         ("__MACOSX/p/src/solution.rs", OTHER),
         ("p\\src\\solution.rs", SOLUTION),
     ]);
@@ -76,7 +59,7 @@ fn a_nested_zipped_or_renamed_solution_is_graded_with_a_note() {
         (&[("a/solution.rs", SOLUTION), ("b/solution.rs", SOLUTION)], "a/solution.rs"),
         (&[("paxos.zip", &project)], "paxos.zip/p/src/solution.rs"),
         (&[("outer.zip", &twice)], "outer.zip/inner.zip/p/src/solution.rs"),
-        (&[("a.zip", &escapes)], "a.zip/../../solution.rs"),
+        (&[("a.zip", &escapes)], "a.zip/solution.rs"),
     ];
     let ping = ping();
     for (files, path) in cases {
@@ -85,23 +68,33 @@ fn a_nested_zipped_or_renamed_solution_is_graded_with_a_note() {
 }
 
 #[test]
-fn the_manifests_of_a_repository_say_which_solution_is_meant() {
-    let repository: Files<'_> = &[
-        ("Cargo.toml", SWIM),
-        ("src/solution.rs", OTHER),
-        ("one/Cargo.toml", SWIM),
-        ("one/src/solution.rs", OTHER),
-        ("two/Cargo.toml", PING),
-        ("two/src/solution.rs", SOLUTION),
-        ("two/tests/lab.rs", OTHER),
+fn the_file_that_cargo_builds_is_graded_in_each_form_of_a_hand_in() {
+    let workspace = &b"workspace.members = ['two']"[..];
+    let repositories: [Files<'_>; 3] = [
+        &[("Cargo.toml", SWIM), ("src/solution.rs", OTHER), ("two/tests/lab.rs", OTHER)],
+        &[("solution.rs", OTHER), ("two/old/Cargo.toml", PING), ("two/old/src/solution.rs", OTHER)],
+        &[("Cargo.toml", workspace), ("copy/Cargo.toml", PING), ("copy/src/solution.rs", OTHER)],
     ];
-    let notes = read("several", &ping(), repository).unwrap();
-    assert_snapshot!(notes, @"
+    let ping = ping();
+    let notes = repositories.map(|others| {
+        let files = [others, &[("two/Cargo.toml", PING), ("two/src/solution.rs", SOLUTION)]].concat();
+        let notes = read("several", &ping, &files).unwrap();
+        for (name, archive) in [("a.zip", zip(&files)), ("a.tar.gz", tar_gz(&files))] {
+            let packed = read("several", &ping, &[(name, &archive)]).unwrap();
+            assert_eq!(packed.replace(&format!("{name}/"), ""), notes);
+        }
+        notes
+    });
+    assert_snapshot!(notes.join("\n\n"), @"
     two/src/solution.rs was graded as src/solution.rs
     tests/lab.rs differs from the lab's, and the lab's was used
+
+    two/src/solution.rs was graded as src/solution.rs
+    these files differ from it, and were not graded: solution.rs, two/old/src/solution.rs
+
+    two/src/solution.rs was graded as src/solution.rs
+    these files differ from it, and were not graded: copy/src/solution.rs
     ");
-    let notes = read("several", &ping(), &[("a.zip", &zip(repository))]);
-    assert_eq!(notes.unwrap(), "a.zip/two/src/solution.rs was graded as src/solution.rs");
 }
 
 #[test]
@@ -128,10 +121,9 @@ fn a_hand_in_without_one_readable_solution_gets_the_reason() {
     let bomb = zip(&[("solution.rs", &vec![b' '; 1 << 20])]);
     let mut damaged = zip(&[("solution.rs", SOLUTION)]);
     damaged[45] ^= 1;
-    // `zip -fz` puts this mark in place of the offset of the central directory.
-    let mut zip64 = zip(&[("solution.rs", SOLUTION)]);
-    let end = zip64.len();
-    zip64[end - 6..end - 2].fill(0xff);
+    // All files are whole, and only the checksum is missing.
+    let whole = tar_gz(&[("solution.rs", SOLUTION)]);
+    let cut = &whole[..whole.len() - 8];
     let cases: [Files<'_>; 8] = [
         &[],
         &[("paxos.rar", OTHER)],
@@ -140,18 +132,18 @@ fn a_hand_in_without_one_readable_solution_gets_the_reason() {
         &[("a/Cargo.toml", SWIM), ("b/Cargo.toml", SWIM)],
         &[("a.zip", &bomb)],
         &[("a.zip", &damaged)],
-        &[("a.zip", &zip64)],
+        &[("a.tgz", cut)],
     ];
     let ping = ping();
     assert_snapshot!(cases.map(|files| read("missing", &ping, files).unwrap_err()).join("\n"), @"
     there is no file src/solution.rs
     there is no file src/solution.rs; found: paxos.rar
-    there is no file src/solution.rs; found: paxos.zip is not a zip file, or is damaged
+    there is no file src/solution.rs; found: paxos.zip cannot be unpacked (invalid Zip archive: Could not find EOCD); pack it again
     several files could be the solution, and they differ: solution-1.rs, solution-2.rs. Keep one
     it has no project of the lab ping, only projects of swim, swim
     a.zip/solution.rs is larger than 256 KiB
-    a.zip/solution.rs is damaged
-    there is no file src/solution.rs; found: a.zip is in the Zip64 format: unpack it first
+    there is no file src/solution.rs; found: a.zip cannot be unpacked (Invalid checksum); pack it again
+    there is no file src/solution.rs; found: a.tgz cannot be unpacked (unexpected end of file); pack it again
     ");
 }
 

@@ -1,6 +1,7 @@
 //! The tests of `synod-teaching`. Those in `grading` build submissions, and are slow.
 use std::{
     fs,
+    io::{Cursor, Write},
     path::{Path, PathBuf},
     process::Output,
     time::Duration,
@@ -16,6 +17,7 @@ mod moved;
 mod export;
 mod formats;
 mod hand_ins;
+mod gradebook;
 #[cfg(target_os = "linux")]
 mod grading;
 
@@ -25,6 +27,17 @@ fn folder(name: &str) -> PathBuf {
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).expect("the target folder can be written");
     folder
+}
+
+type Files<'a> = &'a [(&'a str, &'a [u8])];
+
+fn zip(files: Files<'_>) -> Vec<u8> {
+    let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    for (name, content) in files {
+        archive.start_file(name, zip::write::SimpleFileOptions::DEFAULT).unwrap();
+        archive.write_all(content).unwrap();
+    }
+    archive.finish().unwrap().into_inner()
 }
 
 /// Prepares `cargo lab` with these arguments in this folder.

@@ -23,8 +23,7 @@ fn the_handout_of_a_project_has_each_rule_under_its_number() {
     for lab in ["paxos-project", "raft-project"] {
         let handout = read(format!("courses/{lab}/handout.md"));
         for rule in literals(&format!("courses/{lab}/rules.rs"), ": &str =") {
-            let (number, name) = rule.split_once(' ').unwrap();
-            assert!(handout.contains(&format!(" {number} **{name}.** ")), "{lab}: {rule}");
+            assert!(handout.contains(&format!("* **{rule}.** ")), "{lab}: {rule}");
         }
     }
 }

@@ -26,7 +26,10 @@ Examples:
   synod lab export ping swim -o week1
 
   # Grade a class
-  synod lab grade class/* --format csv";
+  synod lab grade class/* --format csv
+
+  # Grade an export of Canvas or Moodle, and write the gradebook's import
+  synod lab gradebook submissions.zip --lab ping --out ping-grades";
 
 #[derive(Debug, Args)]
 // clap names a group after each struct, and the flattened one has the same name.

@@ -117,10 +117,15 @@ fn replay_actions<A: Simulated>(
     if state.is_none() && violation.as_ref().is_some_and(|violation| violation.property == CONVERGENCE) {
         rows.extend_to_divergence(&diagram(), max_rows);
     }
+    let mut rows_with_liveness_phase =
+        violation.as_ref().is_some_and(is_liveness_failure).then(|| diagram().clone());
     if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max_rows {
         let is_failing_step = false;
         let waiting = unanswered_call_rows::<A>(&cluster.open_calls());
         for row in unfinished_work_rows::<A>(cluster.nodes()).into_iter().chain(waiting) {
+            if let Some(longer) = &mut rows_with_liveness_phase {
+                longer.add_extra(row.clone(), is_failing_step);
+            }
             rows.add_extra(row, is_failing_step);
         }
     }
@@ -135,7 +140,7 @@ fn replay_actions<A: Simulated>(
     if let Some(violation) = &violation {
         verdicts.violate(violation);
     }
-    Replayed { rows, violation, stopped, skipped, state, verdicts }
+    Replayed { rows, rows_with_liveness_phase, violation, stopped, skipped, state, verdicts }
 }
 
 /// Returns a diagram with a lane for each process, including any second copy of a node.
@@ -269,7 +274,7 @@ fn replay_timed<A: Simulated>(
         }
         checked.ended.violation
     };
-    Ok(Replayed { rows, violation, stopped, skipped: None, state, verdicts })
+    Ok(Replayed { rows, rows_with_liveness_phase: None, violation, stopped, skipped: None, state, verdicts })
 }
 
 /// Compares the traces of two more runs, because one run cannot show nondeterminism.

@@ -99,10 +99,7 @@ impl Rows {
     /// If the healed nodes made no progress (`is_stalled`), repeated steps and the steps of nodes that are
     /// cut off are only counted too.
     pub fn significant_lines(&self, max: usize) -> Vec<String> {
-        let last = self.rows.len().saturating_sub(1);
-        let is_cut_off = |index: usize| self.is_bystander(self.rows[index].at, index);
-        let is_notable = |index: usize| !is_cut_off(index) && (index == last || !self.rows[index].is_quiet);
-        let mut kept: Vec<usize> = (0..self.rows.len()).filter(|&index| is_notable(index)).collect();
+        let mut kept: Vec<usize> = (0..self.rows.len()).filter(|&index| self.is_notable(index)).collect();
         if self.is_stalled {
             kept = self.without_repeats(&kept);
         }
@@ -113,15 +110,29 @@ impl Rows {
         let tail_length = if has_any_response { max } else { (max / 4).max(1) };
         let tail_start = kept.len().saturating_sub(tail_length);
         kept.drain(tail_start - surplus..tail_start);
+        self.lines_of(kept)
+    }
+
+    fn is_cut_off(&self, index: usize) -> bool {
+        self.is_bystander(self.rows[index].at, index)
+    }
+
+    fn is_notable(&self, index: usize) -> bool {
+        !self.is_cut_off(index) && (index + 1 == self.len() || !self.rows[index].is_quiet)
+    }
+
+    /// Returns the header, the rows with these indexes and the pinned ones, and a line for each gap.
+    #[doc(hidden)]
+    pub fn lines_of(&self, mut kept: Vec<usize>) -> Vec<String> {
         kept.extend(self.pinned_rows());
         kept.sort_unstable();
         kept.dedup();
 
         let gap_for = |rows: Range<usize>| {
-            let cut_off = rows.clone().filter(|&index| is_cut_off(index)).count();
+            let cut_off = rows.clone().filter(|&index| self.is_cut_off(index)).count();
             let gap_label = match cut_off {
                 _ if rows.start == 0 => "before",
-                _ if rows.clone().any(is_notable) => "that are left out",
+                _ if rows.clone().any(|index| self.is_notable(index)) => "that are left out",
                 0 => "of routine traffic",
                 _ if cut_off == rows.len() => "of nodes that are cut off",
                 _ => "of routine traffic, or of nodes that are cut off",
@@ -187,7 +198,11 @@ impl Rows {
             _ => format!("n{lane}"),
         };
         let names: String = (1..=self.is_up.len()).map(|id| format!("{:^lane_width$}", name(id))).collect();
-        format!("{}{BOLD}{}{BOLD:#}", " ".repeat(MARGIN), names.trim_end())
+        format!("{} {BOLD}{}{BOLD:#}", " ".repeat(self.number_width()), names.trim_end())
+    }
+
+    fn number_width(&self) -> usize {
+        self.len().to_string().len().max(MARGIN - 1)
     }
 
     /// Draws one row. If its text needs more lines, the lanes go on beside them.
@@ -197,7 +212,7 @@ impl Rows {
         let room = WIDTH.saturating_sub(MARGIN + lane_width * self.is_up.len() + 1).max(MIN_TEXT_WIDTH);
         let style = if row.is_failure { BAD } else { Style::default() };
 
-        let number = format!("{:>3}", index + 1);
+        let number = format!("{:>1$}", index + 1, self.number_width());
         let first_prefix = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane_width));
         let is_up_after = self.rows.get(index + 1).map_or(&self.is_up, |next| &next.lanes);
         let continuation_prefix = format!(
@@ -218,6 +233,8 @@ impl Rows {
 
 /// Formats the line that stands for omitted rows, such as "… 12 steps of routine traffic".
 fn gap_line(steps: usize, gap_label: &str) -> String {
+    let gap_label =
+        if steps == 1 { gap_label.replace("that are left", "that is left") } else { gap_label.into() };
     format!("{DIM}    … {} {gap_label}{DIM:#}", count(steps as u64, "step"))
 }
 

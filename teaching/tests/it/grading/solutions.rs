@@ -75,7 +75,7 @@ mod graded {
         let grade = desk.grade(&Submission::of(name, text)).unwrap();
         assert!(grade.problem.is_none(), "{grade:#?}");
         let lost: Vec<&str> = grade.failed().map(|(part, _)| part).collect();
-        println!("{}: {name}: {} points, loses {lost:?}", grade.lab, grade.points);
+        println!("{}: {name}: {:?} points, loses {lost:?}", grade.lab, grade.points);
         grade
     }
 
@@ -145,10 +145,10 @@ mod graded {
                     continue;
                 }
                 let grade = grade(&desk, &name, &text);
-                if (grade.points == 100) != (kind == Kind::Right) {
+                if grade.is_full() != (kind == Kind::Right) {
                     flaws.push(format!("{kind:?}: {grade:#?}"));
                 }
-                points.push((kind, grade.points));
+                points.push((kind, grade.points.unwrap()));
             }
             let of = |kind| points.iter().filter(move |it| it.0 == kind).map(|it| it.1);
             if of(Kind::Unsafe).max() >= of(Kind::Harmless).min().or(Some(100)) {

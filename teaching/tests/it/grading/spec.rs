@@ -15,6 +15,6 @@ fn another_right_module_gets_all_points_and_is_not_kept_for_the_next_submission(
     fs::write(dir.join("Lease.tla"), include_str!("../../solutions/lease-lock/Lease.tla")).unwrap();
     let desk = Desk::open(&project, &DeskOptions::new(desk())).unwrap();
     let grade = desk.grade(&Submission::read(&dir, &project)).unwrap();
-    assert_eq!(grade.points, 100, "{grade:#?}");
-    assert_eq!(desk.grade(&Submission::of("without a module", &solution)).unwrap().points, 0);
+    assert_eq!(grade.points, Some(100), "{grade:#?}");
+    assert_eq!(desk.grade(&Submission::of("without a module", &solution)).unwrap().points, Some(0));
 }
