@@ -36,7 +36,7 @@ pub(crate) struct LabProject<'a> {
 
 pub(crate) struct Choice<'a> {
     pub(crate) path: &'a str,
-    /// The files with a fitting name and another text.
+    /// The files with another text that have a fitting name, or are in the same folder.
     pub(crate) passed_over: Vec<&'a str>,
 }
 
@@ -56,13 +56,15 @@ impl<'a> Chooser<'a> {
         for (path, bytes) in &hand_in.files {
             let Some(folder) = path.strip_suffix("Cargo.toml").filter(|_| !is_given(path)) else { continue };
             let Ok(manifest) = decoded(path, bytes) else { continue };
-            members.extend(members_of(&manifest).iter().map(|member| format!("{folder}{member}/")));
+            for member in members_of(&manifest) {
+                members.push(format!("{folder}{}/", member.trim_start_matches("./").trim_end_matches('/')));
+            }
             projects.extend(lab_of(&manifest).map(|lab| LabProject { folder, lab, is_member: false }));
         }
 
         projects.truncate(MAX_PROJECTS);
         for project in &mut projects {
-            project.is_member = members.iter().any(|member| member == project.folder);
+            project.is_member = members.iter().any(|member| lists(member, project.folder));
         }
         Chooser { hand_in, lab, projects }
     }
@@ -84,6 +86,12 @@ impl<'a> Chooser<'a> {
         let has_stem = |path: &str| file_name(path).to_lowercase().contains(stem);
 
         let built = self.built(wanted);
+        let HandIn { files, others, unread, .. } = self.hand_in;
+        // The project's file may be among those that could not be read, and then no other may stand in for it.
+        let may_be_unread =
+            !built.is_empty() && !unread.is_empty() && !built.iter().any(|it| files.contains_key(it));
+        let candidates = if may_be_unread { Vec::new() } else { candidates };
+
         let tiers: [&dyn Fn(&str) -> bool; 5] = [
             &|path| built.iter().any(|built| built == path),
             &|path| format!("/{path}").ends_with(&format!("/{wanted}")),
@@ -104,11 +112,18 @@ impl<'a> Chooser<'a> {
                     "several files could be the solution, and they differ: {paths}. Keep one"
                 ));
             }
-            let passed_over = candidates.iter().filter(|other| has_stem(other) && text(other) != chosen_text);
+            let folder = path.strip_suffix(file_name(path)).unwrap_or_default();
+            let is_beside = |other: &str| {
+                other
+                    .strip_prefix(folder)
+                    .is_some_and(|name| !name.contains('/') && !GIVEN_NAMES.contains(&name))
+            };
+            let passed_over = candidates
+                .iter()
+                .filter(|other| (has_stem(other) || is_beside(other)) && text(other) != chosen_text);
             return Ok(Choice { path, passed_over: passed_over.copied().collect() });
         }
 
-        let HandIn { files, others, unread, .. } = self.hand_in;
         let seen = listed(unread.iter().chain(others).chain(files.keys()));
         Err(format!("there is no file {wanted}{}{seen}", if seen.is_empty() { "" } else { "; found: " }))
     }
@@ -156,6 +171,14 @@ impl<'a> Chooser<'a> {
             let labs = listed(self.projects.iter().map(|project| &project.lab));
             Err(format!("it has no project of the lab {}, only projects of {labs}", self.lab))
         }
+    }
+}
+
+/// Of Cargo's patterns, this knows only a `*` for the last folder.
+fn lists(member: &str, folder: &str) -> bool {
+    match member.strip_suffix("*/") {
+        Some(parent) => folder.strip_prefix(parent).is_some_and(|rest| rest.matches('/').count() == 1),
+        None => member == folder,
     }
 }
 

@@ -10,9 +10,8 @@ use self::{
     roster::Roster,
 };
 use crate::{
-    Checkout, Error, Grade, Result,
+    Checkout, Error, Result,
     commands::{DeskArgs, RubricArgs},
-    hand_in::listed,
     kills,
     marking::{Marker, Work, progress},
 };
@@ -101,11 +100,9 @@ pub(crate) fn gradebook(
     let roster =
         Roster::read(args.roster.as_deref(), export.platform, args.assignment.as_deref(), &marker.lab)?;
     roster.check(&export.students().collect::<Vec<_>>())?;
-    if !export.strays.is_empty() {
-        progress(&format!("these files belong to no student, and are skipped: {}", listed(&export.strays)));
-    }
 
     let mut records = Records::open(&args.out, export.platform, &marker)?;
+    let before = records.all.iter().map(|(id, record)| (*id, record.grade.points)).collect();
     let mut tasks = new_and_changed(&export, &marker, args, &mut records)?;
     for (id, path) in &args.regrade {
         add_regrade(*id, path.as_ref(), &export, &roster, &marker, &records, &mut tasks)?;
@@ -120,7 +117,7 @@ pub(crate) fn gradebook(
 
     let report = Report::new(&marker.lab, &roster, &records);
     report.write(&args.out)?;
-    print(&report.summary(&args.out, export.platform))?;
+    print(&report.summary(&args.out, &export, &before))?;
     Ok(report.is_complete())
 }
 
@@ -135,11 +132,12 @@ fn new_and_changed(
     for (student, work) in export.works(marker)? {
         let upload = Some(work.digest());
         let is_named = args.regrade.iter().any(|(id, _)| *id == student.id);
-        match records.all.get(&student.id) {
-            Some(record) if record.upload == upload && !is_named && is_final(record, marker) => {
+        match records.of_upload(student.id, upload)? {
+            Some(record) if !is_named && is_final(&record, marker) => {
                 // An extension changes the late flag, and not the code.
-                if record.student != student {
-                    records.save(Record { student, grade: record.grade.clone(), ..*record })?;
+                let current = records.all.get(&student.id);
+                if current.is_none_or(|current| (&current.student, current.upload) != (&student, upload)) {
+                    records.save(Record { student, ..record })?;
                 }
             }
             _ => drop(tasks.insert(student.id, (Task { student, upload, note: None }, work))),
@@ -185,22 +183,15 @@ fn add_regrade(
 fn grade(marker: &Marker<'_>, tasks: &[Task], works: &[Work], records: &mut Records) -> Result {
     let kept =
         records.all.keys().filter(|id| tasks.binary_search_by_key(id, |task| &task.student.id).is_err());
-    progress(&format!(
-        "{} submissions are to be graded, and {} keep their grades",
-        tasks.len(),
-        kept.count()
-    ));
+    progress(&format!("to grade: {}; graded before: {}", tasks.len(), kept.count()));
 
     let began = std::cell::Cell::new(Instant::now());
     let mut done = 0;
     marker.grade_all(works, &mut || began.set(Instant::now()), &mut |index, mut grade| {
         let Task { student, upload, note } = &tasks[index];
         grade.notes.extend(note.clone());
-        let points = |grade: &Grade| grade.points.map_or("no points".to_owned(), |points| points.to_string());
-        let mut line = format!("{} ({}): {}", student.name, student.id, points(&grade));
-        if let Some(earlier) = records.all.get(&student.id) {
-            line += &format!(", and before {}", points(&earlier.grade));
-        }
+        let points = grade.points.map_or("not graded".to_owned(), |points| points.to_string());
+        let line = format!("{} ({}): {points}", student.name, student.id);
 
         records.save(Record {
             student: student.clone(),

@@ -17,6 +17,7 @@ use crate::{
     kills::{Kills, build_was_killed, was_killed},
     limits::{self, Ended},
     manifests::{LIBRARY, digest},
+    marking,
     project::SOLUTION,
 };
 
@@ -93,9 +94,7 @@ impl<'a> Desk<'a> {
         let folder = fs::create_dir_all(folder)
             .and_then(|()| dunce::canonicalize(folder))
             .map_err(Error::in_build_dir(folder))?;
-        let path = folder.join(format!("{name}.lock"));
-        let lock =
-            File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;
+        let lock = marking::lock(&folder.join(format!("{name}.lock")))?;
         let options = DeskOptions { folder, ..options.clone() };
         let mut desk = Desk { project, options, warnings: Vec::new(), building: Mutex::new(()), _lock: lock };
         project.write_for_grading(&desk.folder())?;

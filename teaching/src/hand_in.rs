@@ -122,6 +122,12 @@ impl HandIn {
     fn add(&mut self, path: &str, content: &mut dyn Read, depth: u8) -> io::Result<()> {
         self.entries += 1;
         let name = path.to_lowercase();
+        if [".7z", ".rar", ".xz", ".bz2", ".zst"].iter().any(|ending| name.ends_with(ending)) {
+            self.unread
+                .push(format!("{path} is in a format that the grader cannot unpack; use .zip or .tar.gz"));
+            return Ok(());
+        }
+
         let is_tar = [".tar", ".gz", ".tgz"].iter().any(|ending| name.ends_with(ending));
         if depth == MAX_DEPTH || !(is_tar || name.ends_with(".zip")) {
             if (self.wanted.has_path)(path) {
@@ -144,7 +150,7 @@ impl HandIn {
             // The files before the damage may have an old draft, and lack the solution.
             let prefix = format!("{path}/");
             self.files.retain(|file, _| !file.starts_with(&prefix));
-            self.unread.push(format!("{path} cannot be unpacked ({error}); pack it again"));
+            self.unread.push(format!("{path} is damaged or encrypted ({error}); pack it again"));
         }
         Ok(())
     }
@@ -197,11 +203,19 @@ impl HandIn {
             }
             if kind.is_file() {
                 self.add(&format!("{path}/{name}"), &mut file, depth)?;
+            } else if let Some(bytes) = self.hard_linked(path, &file) {
+                self.add(&format!("{path}/{name}"), &mut &bytes[..], depth)?;
             } else if kind.is_symlink() || kind.is_hard_link() {
                 self.unread.push(format!("{path}/{name} is a link"));
             }
         }
         Ok(())
+    }
+
+    /// A tar file stores a file with two names once, and then a link to it.
+    fn hard_linked(&self, archive: &str, file: &tar::Entry<'_, impl Read>) -> Option<Vec<u8>> {
+        let original = file.link_name_bytes().filter(|_| file.header().entry_type().is_hard_link())?;
+        self.files.get(&format!("{archive}/{}", plain_path(&original))).cloned()
     }
 
     /// Reads at most `max` bytes, and counts them for the limit.

@@ -1,5 +1,6 @@
 //! Reads and grades many submissions of one lab, in Rust or open, on all cores.
 use std::{
+    fs::File,
     io::{self, Write},
     path::Path,
     sync::{
@@ -12,7 +13,7 @@ use std::{
 use synod_cli_shell::terminal::Escaping;
 
 use crate::{
-    Checkout, Desk, DeskOptions, Grade, Lab, Project, Result, Submission, choice,
+    Checkout, Desk, DeskOptions, Error, Grade, Lab, Project, Result, Submission, choice,
     commands::RubricArgs,
     hand_in::{HandIn, Wanted},
     manifests::digest,
@@ -55,6 +56,16 @@ impl Work {
 /// Prints a line to stderr. Grading continues if that is closed.
 pub(crate) fn progress(line: &str) {
     let _ = writeln!(Escaping(io::stderr()), "{line}");
+}
+
+/// Locks a file, and says so if another grader has it.
+pub(crate) fn lock(path: &Path) -> Result<File> {
+    let file = File::create(path).map_err(Error::at(path))?;
+    if file.try_lock().is_err() {
+        progress(&format!("waiting for another grader, which holds {}", path.display()));
+        file.lock().map_err(Error::at(path))?;
+    }
+    Ok(file)
 }
 
 pub(crate) struct Marker<'a> {

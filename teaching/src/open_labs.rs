@@ -28,7 +28,7 @@ use crate::{
     grader::{SECRET, cargo, shown},
     kills::{Kills, was_killed},
     limits,
-    marking::Work,
+    marking::{self, Work},
 };
 
 pub(crate) const FOLDER: &str = "teaching/open";
@@ -117,9 +117,7 @@ impl<'a> Grader<'a> {
         let folder = fs::create_dir_all(folder)
             .and_then(|()| dunce::canonicalize(folder))
             .map_err(Error::in_build_dir(folder))?;
-        let path = folder.join(format!("{}.lock", lab.name));
-        let lock =
-            File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;
+        let lock = marking::lock(&folder.join(format!("{}.lock", lab.name)))?;
         let kills = Kills::default();
         let judge = if has_judge && checkout.is_installed {
             (env::current_exe().map_err(Error::at("the path of this program"))?, &["lab", "judge", "--"][..])

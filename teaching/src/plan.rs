@@ -15,7 +15,7 @@ pub(crate) struct Plan {
     pub(crate) labs: Vec<String>,
     pub(crate) weeks: Vec<Week>,
     /// For each lab, the parts that give other points than its `lab.toml` says.
-    points: BTreeMap<String, BTreeMap<String, u32>>,
+    points: BTreeMap<String, BTreeMap<String, f64>>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -79,8 +79,10 @@ impl Plan {
                 if lab.parts.iter().all(|known| known.name != *part) {
                     return Err(format!("{name} has no part {part:?}; its parts are {}", lab.part_names()));
                 }
-                if *points > MAX_POINTS {
-                    return Err(format!("give the part {part} at most {MAX_POINTS} points"));
+                if points.fract() != 0.0 || !(0.0..=MAX_POINTS.into()).contains(points) {
+                    return Err(format!(
+                        "give the part {part} a whole number of points from 0 to {MAX_POINTS}"
+                    ));
                 }
             }
             if lab.points() == 0 {
@@ -95,7 +97,7 @@ impl Plan {
         let mut lab = checkout.lab(name)?;
         for part in &mut lab.parts {
             if let Some(points) = self.points.get(name).and_then(|points| points.get(&part.name)) {
-                part.points = *points;
+                part.points = *points as u32;
             }
         }
         Ok(lab)

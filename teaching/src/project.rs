@@ -127,6 +127,12 @@ impl Project {
         Ok(text)
     }
 
+    /// Returns whether a file is as the student got it.
+    pub(crate) fn is_starter(&self, text: &str) -> bool {
+        let starters = [self.solution(Bodies::Todo).ok(), self.module(Bodies::Todo)];
+        starters.iter().flatten().any(|starter| starter.trim() == text.trim())
+    }
+
     /// Returns the text of the student's TLA+ module, if the lab has one.
     #[doc(hidden)]
     pub fn module(&self, bodies: Bodies<'_>) -> Option<String> {

@@ -55,7 +55,13 @@ impl Submission {
                 notes.extend((!hand_in.unread.is_empty()).then(|| listed(&hand_in.unread)));
             }
 
-            let text = decoded(choice.path, &hand_in.files[choice.path]).map_err(Problem::Refused)?;
+            let text = decoded(choice.path, &hand_in.files[choice.path]).map_err(Problem::Unclear)?;
+            if !choice.passed_over.is_empty() && project.is_starter(&text) {
+                let (path, others) = (sanitize(choice.path), listed(&choice.passed_over));
+                return Err(Problem::Unclear(format!(
+                    "{path} is the starter code, and the solution may be {others}. Keep one"
+                )));
+            }
             if text.trim().is_empty() {
                 let path = sanitize(choice.path);
                 return Err(Problem::Refused(format!(
@@ -85,13 +91,16 @@ impl Submission {
     }
 }
 
+/// A note that begins with this lists files that may be the real solution.
+pub(crate) const PASSED_OVER: &str = "these files differ from it, and were not graded: ";
+
 fn notes_on_choice(Choice { path, passed_over }: &Choice<'_>, wanted: &str) -> Vec<String> {
     let mut notes = Vec::new();
     if !passed_over.is_empty() || (*path != wanted && *path != hand_in::file_name(wanted)) {
         notes.push(format!("{} was graded as {wanted}", sanitize(path)));
     }
     if !passed_over.is_empty() {
-        notes.push(format!("these files differ from it, and were not graded: {}", listed(passed_over)));
+        notes.push(format!("{PASSED_OVER}{}", listed(passed_over)));
     }
     notes
 }
@@ -112,8 +121,16 @@ fn notes_on_project(
 
     let Some(folder) = solution.strip_suffix(SOLUTION) else { return notes };
     for (path, ours) in project.sources() {
-        let theirs = hand_in.files.get(&format!("{folder}{path}"));
-        if theirs.is_some_and(|bytes| decoded(path, bytes).is_ok_and(|theirs| theirs != *ours)) {
+        let theirs =
+            hand_in.files.get(&format!("{folder}{path}")).and_then(|bytes| decoded(path, bytes).ok());
+        let Some(theirs) = theirs.filter(|theirs| theirs != ours) else { continue };
+
+        let without_digits = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
+        if path == "tests/lab.rs" && without_digits(&theirs) == without_digits(ours) {
+            notes.push(format!(
+                "{path} has other points; if the course has a plan of its own, give it to --plan"
+            ));
+        } else {
             notes.push(format!("{path} differs from the lab's, and the lab's was used"));
         }
     }

@@ -9,6 +9,10 @@ use super::tried;
 pub(crate) const VIEW: &str = "A Consistent View";
 pub(crate) const PERSISTENCE: &str = "Write Before You Send";
 
+/// The explanation of a stuck cluster whose log is in order.
+pub(crate) const NO_REPLY: &str =
+    "So a call that still waits did not get into the log, or was applied and got no reply.";
+
 pub(crate) type Checked = Result<(), Violation>;
 
 /// The judge boots a copy of a server after each record only while the log is this short, because a boot

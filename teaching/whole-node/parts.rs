@@ -4,7 +4,7 @@ use synod_simulator::{Delay, Fault};
 use synod_teaching_judge::{Trial, Verdict};
 
 use super::{
-    latency::{DELAY, Latency},
+    latency::{DELAY, Latency, SECONDS},
     milestone::Milestone,
     simulated::Yours,
     timed::{IDLE, Period, Record, Script, call},
@@ -49,7 +49,7 @@ fn a_write_does_not_wait(trial: &Trial) -> Verdict {
     let script = Script {
         sizes: &[3],
         think: Some(50..250),
-        end: 40,
+        end: SECONDS,
         observer: || Box::new(Latency::default()),
         adjust: |run, _| {
             run.clients = 1;

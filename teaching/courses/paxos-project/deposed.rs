@@ -7,10 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use paxos_project::{View, prelude::Time};
-use synod_lab::{Effect, Input, Message, NodeId, Nodes, Observer, Place, Step, StepKind};
+use synod_lab::{Caller, ClientId, Effect, Input, Message, NodeId, Nodes, Observer, Place, Step, StepKind};
 use synod_teaching_judge::{Trial, Verdict};
 
 use crate::{
+    algorithm::first_request,
     copies::Copies,
     invariants::Facts,
     shared::{
@@ -43,12 +44,19 @@ pub(crate) fn leaders_are_replaced(trial: &Trial) -> Verdict {
         sizes: &[5],
         scenario: &scenario,
         end: 14,
-        observer: || Box::new(Deposed::default()),
+        observer: || {
+            let mut deposed = Deposed::default();
+            deposed.facts.slots.note_call(&NEW_CALLER);
+            Box::new(deposed)
+        },
         adjust: |_, settings| settings.snapshot_after = settings.snapshot_after.map(|_| 1),
         ..IDLE
     };
     script.play(trial, 4, |_| Ok(()))
 }
+
+/// The script has fewer clients than this, so no server knows this call.
+const NEW_CALLER: Caller = Caller { client: ClientId(999), number: 1, via: NodeId(0) };
 
 /// Observes a run without crashes.
 #[derive(Default)]
@@ -135,8 +143,8 @@ impl Deposed {
         Ok(())
     }
 
-    /// Delivers a late message and the exchange that follows. Then the old leader's timers fire, and its
-    /// follower gets all that it has sent.
+    /// Delivers a late message and the exchange that follows. Then the old leader's timers fire, it gets a call,
+    /// and its follower gets all that it has sent.
     fn try_message(&self, copies: &mut Copies<'_>, roles: Roles, late: (NodeId, NodeId, Packet)) -> Checked {
         const MAX_DELIVERIES: usize = 8;
         let Roles { old_leader, follower, ahead } = roles;
@@ -172,6 +180,16 @@ impl Deposed {
                 {
                     to_follower.push(packet);
                 }
+            }
+        }
+
+        // Some designs announce the chosen slots only with their next proposal.
+        let caller = Caller { via: old_leader, ..NEW_CALLER };
+        for effect in copies.step(old_leader, Input::Request(caller, first_request(caller.client)))? {
+            if let Effect::Send(receiver, packet) = effect
+                && receiver == follower
+            {
+                to_follower.push(packet);
             }
         }
 

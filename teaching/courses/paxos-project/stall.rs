@@ -4,7 +4,11 @@ use synod_lab::NodeId;
 use synod_teaching_judge::Stall;
 
 use crate::{
-    shared::{checks::listed, hosted::Hosted},
+    algorithm::Shown,
+    shared::{
+        checks::{NO_REPLY, listed},
+        hosted::Hosted,
+    },
     slots::Slots,
 };
 
@@ -13,6 +17,11 @@ pub(crate) fn stall(servers: &[(NodeId, &Hosted)], slots: &Slots) -> Option<Stal
     let applied = || servers.iter().map(|(id, server)| (server.view.last_applied, *id));
     let ((most, ahead), (least, behind)) = (applied().max()?, applied().min()?);
     let next = most + 1;
+    let has_leader = servers.iter().any(|(_, server)| server.is_leader());
+    if has_leader && least == most && servers.iter().all(|(_, server)| is_idle(server)) {
+        return Some(without_an_open_slot(most));
+    }
+
     let mut sentences = vec![next_slot(next, servers, slots), leader(next, servers, slots)];
     let mut phrases = vec!["LEADS BALLOT".to_owned(), format!("for slot {next}")];
     // Only the first few open slots of a server get events, but most designs call this field `slot`.
@@ -28,10 +37,26 @@ pub(crate) fn stall(servers: &[(NodeId, &Hosted)], slots: &Slots) -> Option<Stal
             .push(format!("{ahead} has applied the slots up to {most}, but {behind} lacks slot {missing}."));
         phrases.push(format!("for slot {missing}"));
     }
-    if !servers.iter().any(|(_, server)| server.is_leader()) {
+    if !has_leader {
         phrases.push("starts ballot".to_owned());
     }
     Some(Stall { sentences, phrases })
+}
+
+/// A design may show a `last_slot` that has no value yet.
+fn is_idle(server: &Hosted) -> bool {
+    server.slots_after(server.view.last_applied).all(|slot| server.slot(slot) == Shown::default())
+}
+
+fn without_an_open_slot(applied: Slot) -> Stall {
+    let sentences = vec![
+        format!("`last_applied` is {applied} on every server, and no later slot has a value."),
+        NO_REPLY.into(),
+    ];
+    Stall {
+        sentences,
+        phrases: vec!["LEADS BALLOT".to_owned(), format!("for slot {applied}"), " asks".to_owned()],
+    }
 }
 
 /// Describes the first slot that none of the servers has applied.

@@ -3,7 +3,7 @@ use raft_project::View;
 use synod_lab::NodeId;
 use synod_teaching_judge::Stall;
 
-use crate::shared::hosted::Hosted;
+use crate::shared::{checks::NO_REPLY, hosted::Hosted};
 
 /// Describes the servers that should have made progress.
 pub(crate) fn stall(servers: &[(NodeId, &Hosted)]) -> Stall {
@@ -28,7 +28,12 @@ pub(crate) fn stall(servers: &[(NodeId, &Hosted)]) -> Stall {
     for (other, server) in servers {
         sentences.extend(lag(server, leader).map(|lag| format!("{other} {lag}.")));
     }
-    let phrases = vec!["LEADS TERM".to_owned(), format!("commits up to entry {commit_index}")];
+
+    let mut phrases = vec!["LEADS TERM".to_owned(), format!("commits up to entry {commit_index}")];
+    if sentences.len() == 1 && last_applied == last_log_index {
+        sentences.push(NO_REPLY.to_owned());
+        phrases.push(" asks".to_owned());
+    }
     Stall { sentences, phrases }
 }
 

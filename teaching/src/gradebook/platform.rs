@@ -50,12 +50,16 @@ impl Student {
     }
 }
 
+const FEEDBACK: &str = "feedback.txt";
+
 fn feedback_file(platform: Platform, name: &str, id: u64, upload: u64) -> String {
     let name: String =
         name.chars().filter(|c| c.is_alphanumeric() || [' ', '-'].contains(c)).take(40).collect();
+    // Canvas takes the first number for the id.
+    let name = if name.chars().any(char::is_alphabetic) { name.as_str() } else { "student" };
     match platform {
-        Platform::Canvas => format!("{name}_{id}_{upload}_feedback.txt"),
-        Platform::Moodle => format!("{name}_{id}_assignsubmission_file_feedback.txt"),
+        Platform::Canvas => format!("{name}_{id}_{upload}_{FEEDBACK}"),
+        Platform::Moodle => format!("{name}_{id}_assignsubmission_file_{FEEDBACK}"),
     }
 }
 
@@ -100,7 +104,8 @@ impl Export {
                 Platform::Canvas => canvas_upload(&name),
                 Platform::Moodle => moodle_upload(&name),
             };
-            match parsed {
+            // Feedback is named like an upload, and may be mistaken for the export.
+            match parsed.filter(|(_, file)| file != FEEDBACK) {
                 Some((student, name)) => {
                     export.uploads.entry(student.id).or_default().push(Upload { student, name, place });
                 }
@@ -210,21 +215,23 @@ impl Export {
 }
 
 fn number(text: &str) -> Option<u64> {
-    text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?
+    text.parse().ok().filter(|number: &u64| number.to_string() == text)
 }
 
 /// Returns the student of a file of Canvas, and the file's own name. A text or a link has no id of an upload.
 fn canvas_upload(path: &str) -> Option<(Student, String)> {
     let parts: Vec<&str> = path.split('_').collect();
-    let at = (1..parts.len()).find(|at| number(parts[*at]).is_some())?;
-    let id = number(parts[at])?;
-    let (upload, file) = match &parts[at + 1..] {
-        [file @ ("text.html" | "link.html")] => (0, (*file).to_owned()),
-        [upload, file @ ..] if !file.is_empty() => (number(upload)?, file.join("_")),
-        _ => return None,
-    };
+    // A name may end with a number too.
+    let (at, id, upload, file) = (1..parts.len()).find_map(|at| {
+        let (upload, file) = match &parts[at + 1..] {
+            [file @ ("text.html" | "link.html")] => (0, (*file).to_owned()),
+            [upload, file @ ..] if !file.is_empty() => (number(upload)?, file.join("_")),
+            _ => return None,
+        };
+        Some((at, number(parts[at])?, upload, file))
+    })?;
 
-    let is_late = parts[at - 1].eq_ignore_ascii_case("late");
+    let is_late = parts[at - 1] == "LATE";
     let name = sanitize(&parts[..at - usize::from(is_late)].join("_"));
     if path.contains('/') || ["anon", "LATE_anon"].contains(&name.as_str()) {
         return None;

@@ -14,7 +14,7 @@ use crate::{
     Error, Grade, Limits, Result,
     commands::{check_vacant, word},
     error::read,
-    marking::Marker,
+    marking::{self, Marker},
 };
 
 const FOLDER: &str = "state";
@@ -49,7 +49,7 @@ impl Settings {
     }
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) student: Student,
     /// The digest of the student's submission in the export.
@@ -82,8 +82,7 @@ impl Records {
         #[cfg(unix)]
         std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
         builder.recursive(true).create(&folder).map_err(Error::at(&folder))?;
-        let lock = File::create(&lock_path).and_then(|file| file.lock().map(|()| file));
-        let lock = lock.map_err(Error::at(&lock_path))?;
+        let lock = marking::lock(&lock_path)?;
 
         let settings = Settings {
             format: FORMAT,
@@ -111,10 +110,27 @@ impl Records {
         Ok(Records { folder, all, _lock: lock })
     }
 
+    /// Saves a student's current record. That of another upload is kept, in case the export was the wrong one.
     pub(super) fn save(&mut self, record: Record) -> Result {
+        if let Some(old) = self.all.get(&record.student.id).filter(|old| old.upload != record.upload) {
+            save(&self.earlier_path(old.student.id, old.upload), old)?;
+        }
         save(&self.path(record.student.id), &record)?;
         self.all.insert(record.student.id, record);
         Ok(())
+    }
+
+    /// Returns the record of an upload, also if a later upload has replaced it.
+    pub(super) fn of_upload(&self, id: u64, upload: Option<u64>) -> Result<Option<Record>> {
+        if let Some(record) = self.all.get(&id).filter(|record| record.upload == upload) {
+            return Ok(Some(record.clone()));
+        }
+        let path = self.earlier_path(id, upload);
+        path.exists().then(|| load(&path)).transpose()
+    }
+
+    fn earlier_path(&self, id: u64, upload: Option<u64>) -> PathBuf {
+        self.folder.join(format!("{id}-{:016x}.json", upload.unwrap_or(0)))
     }
 
     fn path(&self, id: u64) -> PathBuf {

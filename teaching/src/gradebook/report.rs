@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::{
-    platform::Platform,
+    platform::{Export, Platform},
     records::{Record, Records},
     roster::Roster,
 };
@@ -14,6 +14,8 @@ use crate::{
     Error, Format, Grade, Lab, Result, archive,
     commands::word,
     formats::{csv_cells, csv_header, csv_line},
+    hand_in::sanitize,
+    submission::PASSED_OVER,
 };
 
 pub(super) const IMPORT: &str = "import.csv";
@@ -126,46 +128,25 @@ impl<'a> Report<'a> {
         self.rows.iter().all(|row| row.record.is_none() || row.points().is_some())
     }
 
-    pub(super) fn summary(&self, out: &Path, platform: Platform) -> String {
+    /// `before` has the points that the students had before this command.
+    pub(super) fn summary(&self, out: &Path, export: &Export, before: &BTreeMap<u64, Option<u32>>) -> String {
         let count =
             |is_counted: &dyn Fn(&Row<'_>) -> bool| self.rows.iter().filter(|row| is_counted(row)).count();
         let of = self.lab.points();
         let mut text = format!(
-            "{}: {} students have points, and {} of them all {of}. {} were late.\n",
+            "{}: {} with points, {} of them with all {of}; {} late\n",
             self.lab.name,
             count(&|row| row.points().is_some()),
             count(&|row| row.points() == Some(of)),
             count(&|row| row.is_late == Some(true)),
         );
-
-        let mut section = |heading: &str, lines: Vec<String>| {
+        for (heading, lines) in self.lists(export, before) {
             if !lines.is_empty() {
                 text += &format!("\n{heading}:\n  {}\n", lines.join("\n  "));
             }
-        };
-        let labels = |is_listed: &dyn Fn(&Row<'_>) -> bool| {
-            self.rows.iter().filter(|row| is_listed(row)).map(Row::label).collect()
-        };
-        let unclear = self.rows.iter().filter(|row| row.points().is_none());
-        let unclear = unclear
-            .filter_map(|row| Some(format!("{}: {}", row.label(), row.record?.grade.problem.as_ref()?)));
-        section("Not graded; name the right file with --regrade ID=PATH", unclear.collect());
-        section(
-            "Handed in nothing, so the import leaves their grades as they are",
-            labels(&|row| row.record.is_none()),
-        );
-        if self.roster.enrolled.is_some() {
-            section(
-                "Not in the roster, so not in the import",
-                labels(&|row| self.roster.get(row.id).is_none()),
-            );
         }
-        let group = |(number, rows): (u32, &Vec<usize>)| {
-            let labels: Vec<String> = rows.iter().map(|row| self.rows[*row].label()).collect();
-            format!("{number}. {}", labels.join("; "))
-        };
-        section("Equal code, apart from white space", (1..).zip(&self.equal).map(group).collect());
 
+        let platform = export.platform;
         let (import, feedback) = match platform {
             Platform::Canvas => ("Grades, Import", "Re-Upload Submissions"),
             Platform::Moodle => ("Upload grading worksheet", "Upload multiple feedback files in a zip"),
@@ -180,6 +161,51 @@ impl<'a> Report<'a> {
             path(IMPORT),
             path(FEEDBACK_ZIP),
         )
+    }
+
+    /// Returns what the instructor should look at, under its headings.
+    fn lists(&self, export: &Export, before: &BTreeMap<u64, Option<u32>>) -> [(&str, Vec<String>); 8] {
+        // A row is listed if `detail` returns a text, which follows its name.
+        let list = |detail: &dyn Fn(&Row<'_>) -> Option<String>| -> Vec<String> {
+            self.rows.iter().filter_map(|row| Some(row.label() + &detail(row)?)).collect()
+        };
+        let unclear = list(&|row| {
+            let grade = &row.record?.grade;
+            grade.points.is_none().then(|| format!(": {}", grade.problem.as_deref().unwrap_or_default()))
+        });
+        let doubtful = list(&|row| {
+            let grade = row.record.map(|it| &it.grade).filter(|it| it.points.is_some() && !it.is_full())?;
+            grade.notes.iter().find_map(|note| Some(format!(": {}", note.strip_prefix(PASSED_OVER)?)))
+        });
+        let changed = list(&|row| {
+            let shown = |points: Option<u32>| points.map_or("not graded".to_owned(), |it| it.to_string());
+            let old = *before.get(&row.id).filter(|old| **old != row.points())?;
+            Some(format!(": {} → {}", shown(old), shown(row.points())))
+        });
+        let absent = list(&|row| row.record.is_none().then(String::new));
+        let excused =
+            list(&|row| (row.record.is_some() && self.roster.get(row.id)?.is_excused()).then(String::new));
+        let unknown = list(&|row| {
+            (self.roster.enrolled.is_some() && self.roster.get(row.id).is_none()).then(String::new)
+        });
+
+        let group = |(number, rows): (u32, &Vec<usize>)| {
+            let labels: Vec<String> = rows.iter().map(|row| self.rows[*row].label()).collect();
+            format!("{number}. {}", labels.join("; "))
+        };
+        [
+            ("Equal code, apart from white space", (1..).zip(&self.equal).map(group).collect()),
+            ("Handed in nothing, so the import leaves their grades as they are", absent),
+            ("Excused, and the import keeps that", excused),
+            ("Not in the roster, so not in the import", unknown),
+            (
+                "Files that belong to no student, and were skipped",
+                export.strays.iter().map(|it| sanitize(it)).collect(),
+            ),
+            ("Lost points, and handed in other files that may be the solution", doubtful),
+            ("Not graded; name the right file with --regrade ID=PATH", unclear),
+            ("Changed by this command; the earlier export brings the earlier grades back", changed),
+        ]
     }
 }
 

@@ -34,6 +34,12 @@ pub(super) struct Enrolled {
     grade: String,
 }
 
+impl Enrolled {
+    pub(super) fn is_excused(&self) -> bool {
+        self.grade.eq_ignore_ascii_case("EX")
+    }
+}
+
 /// The cells of a CSV file.
 struct Sheet {
     header: Vec<String>,
@@ -42,10 +48,11 @@ struct Sheet {
 
 impl Sheet {
     fn parse(text: &str) -> std::result::Result<Sheet, String> {
-        // Both platforms and spreadsheets write semicolons where the decimal sign is a comma.
+        // Both platforms and spreadsheets write semicolons where the decimal sign is a comma, and Excel also tabs.
         let first_line = text.lines().next().unwrap_or_default();
         let delimiter =
-            if first_line.matches(';').count() > first_line.matches(',').count() { b';' } else { b',' };
+            [b'\t', b';', b','].into_iter().max_by_key(|sign| first_line.matches(char::from(*sign)).count());
+        let delimiter = delimiter.unwrap_or(b',');
         let mut reader = csv::ReaderBuilder::new();
         reader.delimiter(delimiter).has_headers(false).flexible(true).trim(csv::Trim::All);
 
@@ -85,7 +92,8 @@ impl Roster {
             return Ok(Roster { platform, assignment: assignment.to_owned(), maximum, enrolled: None });
         };
 
-        let text = read(path).map_err(|error| Error::Usage(format!("--roster {error}")))?;
+        let text = read(path)
+            .map_err(|error| Error::Usage(format!("--roster {error}. From Excel, save it as CSV UTF-8")))?;
         let roster = Sheet::parse(&text).and_then(|sheet| match platform {
             Platform::Canvas => Roster::of_canvas(&sheet, assignment, lab),
             Platform::Moodle => Roster::of_moodle(&sheet),
@@ -205,6 +213,7 @@ impl Roster {
             row.extend(enrolled.map_or(vec![String::new(); other_cells], |it| it.cells.clone()));
 
             let points = share.map(|share| ((share * self.maximum * 100.0).round() / 100.0).to_string());
+            let points = points.filter(|_| !enrolled.is_some_and(Enrolled::is_excused));
             row.push(points.or(enrolled.map(|it| it.grade.clone())).unwrap_or_default());
             text += &csv_line(row);
         }
@@ -213,11 +222,12 @@ impl Roster {
 }
 
 /// Returns the header of an assignment's column, which is its title and its id, as in `Lab 1: ping (4711)`.
-/// Without a title, the lab's name must be in exactly one.
+/// The words of `title`, or else the lab's name, must be in exactly one.
 fn canvas_column(sheet: &Sheet, title: Option<&str>, lab: &str) -> std::result::Result<String, String> {
     let words =
         |text: &str| format!(" {} ", text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), " "));
     let mut all = Vec::new();
+    let mut exact = Vec::new();
     let mut fitting = Vec::new();
     for header in &sheet.header {
         let Some((name, id)) = header.strip_suffix(')').and_then(|it| it.rsplit_once(" (")) else { continue };
@@ -225,11 +235,15 @@ fn canvas_column(sheet: &Sheet, title: Option<&str>, lab: &str) -> std::result::
             continue;
         }
         all.push(format!("{header:?}"));
-        if title.map_or_else(|| words(name).contains(&words(lab)), |title| title == name || title == header) {
+        if title == Some(name) {
+            exact.push(header.clone());
+        }
+        if words(header).contains(&words(title.unwrap_or(lab))) {
             fitting.push(header.clone());
         }
     }
 
+    let fitting = if exact.is_empty() { fitting } else { exact };
     <[String; 1]>::try_from(fitting).map(|[header]| header).map_err(|_| {
         format!("it is not clear which column gets the points; give --assignment one of {}", all.join(", "))
     })

@@ -3,7 +3,7 @@ use std::fs;
 
 use flate2::{Compression, write::GzEncoder};
 use insta::assert_snapshot;
-use synod_teaching::{Checkout, Project, Submission};
+use synod_teaching::{Bodies, Checkout, Project, Submission};
 
 use crate::{Files, folder, zip};
 
@@ -42,7 +42,7 @@ fn read(test: &str, project: &Project, files: Files<'_>) -> Result<String, Strin
 #[test]
 fn a_nested_zipped_or_renamed_solution_is_graded_with_a_note() {
     let project = zip(&[
-        ("p/src/other.rs", OTHER),
+        ("p/other.rs", OTHER),
         ("__MACOSX/p/src/solution.rs", OTHER),
         ("p\\src\\solution.rs", SOLUTION),
     ]);
@@ -53,7 +53,7 @@ fn a_nested_zipped_or_renamed_solution_is_graded_with_a_note() {
             &[("paxos/src/solution.rs", SOLUTION), ("paxos/target/solution.rs", OTHER)],
             "paxos/src/solution.rs",
         ),
-        (&[("solution-1.rs", SOLUTION), ("helpers.rs", OTHER)], "solution-1.rs"),
+        (&[("solution-1.rs", SOLUTION), ("old/helpers.rs", OTHER)], "solution-1.rs"),
         (&[("Solution.rs.txt", SOLUTION)], "Solution.rs.txt"),
         (&[("ada.rs", SOLUTION), ("report.pdf", OTHER)], "ada.rs"),
         (&[("a/solution.rs", SOLUTION), ("b/solution.rs", SOLUTION)], "a/solution.rs"),
@@ -145,6 +145,17 @@ fn a_hand_in_without_one_readable_solution_gets_the_reason() {
     there is no file src/solution.rs; found: a.zip cannot be unpacked (Invalid checksum); pack it again
     there is no file src/solution.rs; found: a.tgz cannot be unpacked (unexpected end of file); pack it again
     ");
+}
+
+#[test]
+fn the_starter_code_is_not_graded_in_place_of_another_file() {
+    let ping = ping();
+    let starter = ping.solution(Bodies::Todo).unwrap();
+    let project = [("Cargo.toml", PING), ("src/solution.rs", starter.as_bytes())];
+    assert_eq!(read("starter", &ping, &project), Ok(String::new()));
+
+    let problem = read("starter", &ping, &[project[0], project[1], ("solution-1.rs", SOLUTION)]).unwrap_err();
+    assert_snapshot!(problem, @"src/solution.rs is the starter code, and the solution may be solution-1.rs. Keep one");
 }
 
 #[test]

@@ -58,8 +58,12 @@ fn an_export_of_canvas_is_graded_once_and_a_regrade_stays() {
     fs::remove_file(dir.join("out/state/101.json")).unwrap();
     fs::write(dir.join("mail.rs"), solution("assert!(server.waiting.len() < 4);")).unwrap();
     let (code, progress) = gradebook(&dir, &format!("{line} --regrade 103=mail.rs"));
-    assert!(code == Some(0) && progress.contains("2 submissions are to be graded, and 1 keep"), "{progress}");
+    assert!(code == Some(0) && progress.contains("to grade: 2; graded before: 1"), "{progress}");
 
+    // The export of another assignment loses neither the regrade nor any other grade.
+    fs::write(dir.join("other.zip"), zip(&[("poepat_103_206_solution.rs", b"mod a;")])).unwrap();
+    gradebook(&dir, "other.zip --roster roster.csv");
+    assert!(read(&dir, "import.csv").contains("pp,B,0\n"));
     let (code, progress) = gradebook(&dir, line);
     assert!(code == Some(0) && !progress.contains("building"), "{progress}");
     assert_snapshot!(read(&dir, "import.csv"), @r#"
