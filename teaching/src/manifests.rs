@@ -87,15 +87,6 @@ const SPEC_DEPENDENCIES: [&str; 2] = ["synod-tla", "tempfile"];
 const HOT: [&str; 5] =
     ["synod-kv", "synod-model-check", "synod-protocol", "synod-simulator", "synod-teaching-pointer"];
 
-/// The profiles of the student's crate and of the judge in a small lab, where the build takes longer than the
-/// tests.
-const LAB_PROFILES: (&str, &str) = ("opt-level = 1, incremental = true", "opt-level = 1");
-
-/// The same for a whole node. Its tests take three times as long at level 1, or in an incremental build,
-/// because neither inlines the methods of a `BTreeMap`.
-const PROJECT_PROFILES: (&str, &str) =
-    ("opt-level = 2, codegen-units = 2", "opt-level = 2, codegen-units = 2, debug-assertions = false");
-
 /// The place of a project: alone, or among others.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Layout<'a> {
@@ -283,10 +274,15 @@ pub(crate) fn manifests(
     files.insert("Cargo.toml".into(), manifest);
     files.insert(format!("{}/Cargo.toml", hints::PROGRAM), package(&named("cargo-lab")));
     files.insert(".cargo/config.toml".into(), aliases);
-    let mut profiles = String::new();
-    let (of_solution, of_judge) = if lab.whole_node { PROJECT_PROFILES } else { LAB_PROFILES };
-    profiles += &format!("my-{} = {{ {of_solution}, debug = \"line-tables-only\" }}\n", lab.name);
-    profiles += &format!("{} = {{ {of_judge} }}\n", named("judge"));
+    // The tests of a whole node take twice as long at level 1, which inlines few methods of a `BTreeMap`. In a
+    // small lab, the build takes longer than the tests.
+    let (level, of_judge) =
+        if lab.whole_node { (2, ", codegen-units = 2, debug-assertions = false") } else { (1, "") };
+    let mut profiles = format!(
+        "my-{} = {{ opt-level = {level}, debug = \"line-tables-only\", incremental = true }}\n",
+        lab.name
+    );
+    profiles += &format!("{} = {{ opt-level = {level}{of_judge} }}\n", named("judge"));
     for it in given {
         profiles += &format!("{}.opt-level = 1\n", named(&it.package()));
     }

@@ -87,7 +87,8 @@ fn a_model_without_an_end_stops_at_the_memory_limit() {
 fn a_model_without_an_end_stops_at_the_time_limit() {
     let dir = model("spec-timeout", &[("M", QUEUE)], "INIT Init NEXT Next");
     has(&stderr(&exits(&dir, "spec M.tla --timeout 50ms", 3)), "stopped at a limit (time)");
-    has(&prints(&dir, "spec M.tla --simulate --max-steps 1000000000 --timeout 50ms", 3), "inconclusive");
+    // A limit that ends before the spec is read gives no report, and a busy machine needs a while for that.
+    has(&prints(&dir, "spec M.tla --simulate --max-steps 1000000000 --timeout 2s", 3), "inconclusive");
 }
 
 #[test]

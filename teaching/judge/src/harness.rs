@@ -318,7 +318,11 @@ mod tests {
         assert!(!is_given_up.load(Ordering::Relaxed));
 
         let began = ProcessTime::now();
-        let spin = || while !is_given_up.load(Ordering::Relaxed) && began.elapsed() < 100 * limit {};
+        let spin = || {
+            while !is_given_up.load(Ordering::Relaxed) && began.elapsed() < 100 * limit {
+                std::hint::spin_loop();
+            }
+        };
         within_processor_time(limit, give_up, spin);
         assert!(is_given_up.load(Ordering::Relaxed));
     }

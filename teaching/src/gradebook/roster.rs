@@ -51,7 +51,7 @@ impl Sheet {
         // Both platforms and spreadsheets write semicolons where the decimal sign is a comma, and Excel also tabs.
         let first_line = text.lines().next().unwrap_or_default();
         let delimiter =
-            [b'\t', b';', b','].into_iter().max_by_key(|sign| first_line.matches(char::from(*sign)).count());
+            b"\t;,".iter().copied().max_by_key(|sign| first_line.matches(char::from(*sign)).count());
         let delimiter = delimiter.unwrap_or(b',');
         let mut reader = csv::ReaderBuilder::new();
         reader.delimiter(delimiter).has_headers(false).flexible(true).trim(csv::Trim::All);

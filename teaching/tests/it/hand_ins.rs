@@ -137,13 +137,13 @@ fn a_hand_in_without_one_readable_solution_gets_the_reason() {
     let ping = ping();
     assert_snapshot!(cases.map(|files| read("missing", &ping, files).unwrap_err()).join("\n"), @"
     there is no file src/solution.rs
-    there is no file src/solution.rs; found: paxos.rar
-    there is no file src/solution.rs; found: paxos.zip cannot be unpacked (invalid Zip archive: Could not find EOCD); pack it again
+    there is no file src/solution.rs; found: paxos.rar is in a format that the grader cannot unpack; use .zip or .tar.gz
+    there is no file src/solution.rs; found: paxos.zip is damaged or encrypted (invalid Zip archive: Could not find EOCD); pack it again
     several files could be the solution, and they differ: solution-1.rs, solution-2.rs. Keep one
     it has no project of the lab ping, only projects of swim, swim
     a.zip/solution.rs is larger than 256 KiB
-    there is no file src/solution.rs; found: a.zip cannot be unpacked (Invalid checksum); pack it again
-    there is no file src/solution.rs; found: a.tgz cannot be unpacked (unexpected end of file); pack it again
+    there is no file src/solution.rs; found: a.zip is damaged or encrypted (Invalid checksum); pack it again
+    there is no file src/solution.rs; found: a.tgz is damaged or encrypted (unexpected end of file); pack it again
     ");
 }
 
@@ -195,7 +195,7 @@ fn a_lab_with_a_tla_module_needs_both_files() {
     let results = cases.map(|files| format!("{:?}", read("module", &project, files)));
     assert_snapshot!(results.join("\n"), @r#"
     Ok("")
-    Ok("a.zip/lease (1).tla.txt was graded as src/Lease.tla")
+    Ok("a.zip/lease (1).tla.txt was graded as src/Lease.tla\nthese files differ from it, and were not graded: a.zip/Try.tla")
     Err("several files could be the solution, and they differ: a/Lease.tla, b/Lease.tla. Keep one")
     Err("src/Lease.tla is empty; save the solution, and hand it in again")
     Err("there is no file src/Lease.tla; found: solution.rs")
