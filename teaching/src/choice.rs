@@ -1,5 +1,5 @@
-//! Chooses the file of a hand-in that is graded: the one that the student's `cargo test` builds, if there is a
-//! project, and otherwise the one whose name fits best.
+//! Chooses the file of a hand-in that is graded: the one that the student's `cargo test` builds, if there is
+//! a project, and otherwise the one whose name fits best.
 use std::path::Path;
 
 use toml::Table;
@@ -87,7 +87,7 @@ impl<'a> Chooser<'a> {
 
         let built = self.built(wanted);
         let HandIn { files, others, unread, .. } = self.hand_in;
-        // The project's file may be among those that could not be read, and then no other may stand in for it.
+        // If the project's file is among those that could not be read, no other may stand in for it.
         let may_be_unread =
             !built.is_empty() && !unread.is_empty() && !built.iter().any(|it| files.contains_key(it));
         let candidates = if may_be_unread { Vec::new() } else { candidates };
@@ -128,8 +128,8 @@ impl<'a> Chooser<'a> {
         Err(format!("there is no file {wanted}{}{seen}", if seen.is_empty() { "" } else { "; found: " }))
     }
 
-    /// Returns the paths that the lab's own projects have for a file. A copy of a project does not count if it
-    /// lies within the original, or if a workspace lists only the original.
+    /// Returns the paths that the lab's own projects have for a file. A copy of a project does not count if
+    /// it lies within the original, or if a workspace lists only the original.
     fn built(&self, wanted: &str) -> Vec<String> {
         let own: Vec<&LabProject<'_>> = self.projects.iter().filter(|it| it.lab == self.lab).collect();
         let has_member = own.iter().any(|project| project.is_member);
@@ -145,8 +145,8 @@ impl<'a> Chooser<'a> {
         paths
     }
 
-    /// Returns the files of the wanted language. Those in the project of another lab count only if the hand-in
-    /// has no other project, because its student may have renamed it.
+    /// Returns the files of the wanted language. Those in the project of another lab count only if the
+    /// hand-in has no other project, because its student may have renamed it.
     fn candidates(&self, wanted: &str) -> Result<Vec<&'a str>, String> {
         let is_only_project = self.projects.len() == 1;
         let mut own = Vec::new();
