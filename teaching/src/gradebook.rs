@@ -28,7 +28,7 @@ Examples:
 
   # Grade another file for the student with the id 4711
   synod lab gradebook submissions.zip --lab ping --roster grades.csv \\
-      --out ping --regrade 4711=solution.rs
+    --out ping --regrade 4711=solution.rs
 
 Exit code: 0 each submission has points, 1 some could not be graded, 2 a usage
 error, 10 an error of the machine.";
