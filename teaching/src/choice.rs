@@ -174,7 +174,7 @@ impl<'a> Chooser<'a> {
     }
 }
 
-/// Of Cargo's patterns, this knows only a `*` for the last folder.
+/// Returns whether an entry of `workspace.members` names a folder. Only a final `*` counts as a pattern.
 fn lists(member: &str, folder: &str) -> bool {
     match member.strip_suffix("*/") {
         Some(parent) => folder.strip_prefix(parent).is_some_and(|rest| rest.matches('/').count() == 1),

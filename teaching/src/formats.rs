@@ -214,7 +214,7 @@ pub(crate) fn gradescope(grade: &Grade, reveal: Reveal) -> String {
             Some(feedback) if !by_secret => tests.push(test(name, 0, *of, &feedback.text, false)),
             _ => tests.push(test(name, i64::from(*of), *of, "", true)),
         }
-        if let Some(feedback) = story.as_ref().filter(|_| *by_secret) {
+        if *by_secret && let Some(feedback) = story {
             secret_losses.push(format!("{name} loses its {of} points.\n{}", feedback.text));
             lost += i64::from(*of);
         }

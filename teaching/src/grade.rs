@@ -171,7 +171,9 @@ mod tests {
     fn a_loss_to_a_secret_seed_hides_no_public_result() {
         let mut lab = Checkout::open(None).unwrap().lab("ping").unwrap();
         let first = lab.parts[0].name.clone();
-        lab.parts[1..].iter_mut().for_each(|part| part.needs = vec![first.clone()]);
+        for part in &mut lab.parts[1..] {
+            part.needs = vec![first.clone()];
+        }
 
         let fails = [(&lab.parts[0].name, 7), (&lab.parts[1].name, 0)];
         let mut judge =

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Error, Result};
 
-/// What one process may use. Only Linux enforces the memory. On Windows, a lab's judge enforces the time.
+/// The limits of one process. Only Linux enforces the memory. On Windows, a lab's judge enforces the time.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Limits {
     /// Processor time, so that a busy machine takes no points away.

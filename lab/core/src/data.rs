@@ -159,7 +159,7 @@ pub struct Until {
 pub struct Replayed {
     /// The rows of the run's sequence diagram.
     pub rows: Rows,
-    /// The same with the fault-free phase that follows a list of actions, if the run fails in that phase.
+    /// These rows also have the fault-free phase after a list of actions, if the run fails in that phase.
     #[doc(hidden)]
     pub rows_with_liveness_phase: Option<Rows>,
     /// The violation that the replay ended in, if any.

@@ -13,7 +13,7 @@ use synod_lab::{
 /// The properties that a stuck cluster violates.
 pub(crate) const PROGRESS: &[&str] = &[LIVENESS, TERMINATION, CONVERGENCE];
 
-/// What is stuck at the end of a run.
+/// A stall describes the part of a cluster that is stuck at the end of a run.
 #[derive(Debug)]
 pub struct Stall {
     pub sentences: Vec<String>,

@@ -62,7 +62,7 @@ impl<'a> Report<'a> {
 
         let mut by_code: BTreeMap<u64, Vec<usize>> = BTreeMap::new();
         for (index, row) in rows.iter().enumerate() {
-            // Those who hand in the starter code have not copied from each other.
+            // Code without points is left out, because many students hand in the unchanged starter code.
             if let Some(fingerprint) = row.record.and_then(|record| record.fingerprint)
                 && row.points() > Some(0)
             {

@@ -176,8 +176,9 @@ impl Roster {
 
         // Moodle names the folder of a group by the group's id, which may be the number of some participant.
         let letters = |name: &str| name.chars().filter(char::is_ascii_alphabetic).collect::<String>();
-        for student in students.iter().filter(|_| self.platform == Platform::Moodle) {
-            if let Some(Enrolled { name, .. }) = self.get(student.id)
+        for student in students {
+            if self.platform == Platform::Moodle
+                && let Some(Enrolled { name, .. }) = self.get(student.id)
                 && !letters(&student.name).contains(&letters(name))
             {
                 return Err(Error::Usage(format!(
