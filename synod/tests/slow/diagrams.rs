@@ -95,7 +95,7 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
     }
     let mute = first_row::<Toy<MUTE>>(0);
     let served = first_row::<Toy<NONE>>(0);
-    assert!(mute.starts_with("  1 "), "{mute}");
+    assert!(mute.trim().starts_with("1 "), "{mute}");
     assert!(served.trim().starts_with('…'), "{served}");
 }
 
