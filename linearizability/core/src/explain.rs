@@ -68,14 +68,13 @@ pub(crate) fn explain(
     let stuck = number(operation);
     let counterexample = cut.kept.iter().map(|&local| number(local)).collect::<Vec<_>>();
     let reason = match counterexample.len() {
-        count if count == 1 || states.is_empty() => no_order(history, stuck, count),
-        count => format!(
-            "{}, but every valid order of these {count} operations gives {}{}{}",
+        count @ 2.. if let Some(states) = listed(history, &states) => format!(
+            "{}, but every valid order of these {count} operations gives {states}{}{}",
             history.blamed(stuck),
-            listed(history, &states),
             before_it(&history.operation(stuck).op),
-            if cut.since == 0 { "" } else { ", from any earlier state" },
+            if cut.since == 0 { "" } else { ", whatever the value was at their start" },
         ),
+        count => no_order(history, stuck, count),
     };
 
     let index = cut.kept.iter().position(|&local| local == operation).expect("the stuck operation is kept");
@@ -107,17 +106,43 @@ pub(crate) fn unexplained(history: &History, object: &Object, refutation: Refuta
     Violation::new(stuck, object.key(history), reason, refutation.core.into_iter().map(number).collect())
 }
 
-/// Formats a few states for a reason.
-fn listed(history: &History, states: &[String]) -> String {
+/// Returns the operations that the blamed one conflicts with: without any one of them, the counterexample has
+/// an order. The others only offer ways out that fail. If no single operation is decisive, all that have a
+/// response count.
+pub(crate) fn conflicting(history: &History, violation: &Violation) -> Vec<usize> {
+    let mut all = violation.counterexample.clone();
+    sort::by_key(&mut all, |&number| history.operation(number).call);
+    let is_answered =
+        |number: &usize| *number != violation.stuck && history.operation(*number).returned.is_some();
+    let answered: Vec<usize> = all.iter().copied().filter(is_answered).collect();
+    if all.len() > MAX_TRIED {
+        return answered;
+    }
+
+    let is_decisive = |left_out: &usize| {
+        let operations = all.iter().filter(|number| *number != left_out).map(|&number| number as u32);
+        let rest = Object { key: history.packed()[violation.stuck].key, operations: operations.collect() };
+        let (attempted, _) = attempt(&AnyObject::of(history), rest.task(history), STEPS, &Options::default());
+        matches!(attempted, Attempted::Order(_))
+    };
+    let decisive: Vec<usize> = answered.iter().copied().filter(is_decisive).collect();
+    if decisive.is_empty() { answered } else { decisive }
+}
+
+/// In a longer counterexample, a search without each operation would take too long.
+const MAX_TRIED: usize = 40;
+
+/// Formats a few states for a reason. Returns `None` if there are none, or too many to tell a reader anything.
+fn listed(history: &History, states: &[String]) -> Option<String> {
     let known = states.iter().filter(|state| !state.contains(SOMETHING_ELSE));
     let known = known.map(|state| shortened(&history.state_in_words(state)));
     let mut known = known.collect::<Vec<_>>();
     sort::by(&mut known, Ord::cmp);
     known.dedup();
     match known.len() {
-        0 => "a different value".to_owned(),
-        1..=4 => known.join(" or "),
-        _ => "one of many other values".to_owned(),
+        0 if !states.is_empty() => Some("a different value".to_owned()),
+        1..=4 => Some(known.join(" or ")),
+        _ => None,
     }
 }
 

@@ -7,7 +7,11 @@ use std::{collections::BTreeMap, io};
 
 use serde::Serialize;
 
-use crate::{History, Operation, Ticks, Verdict, distinct, hash::FastMap, sort};
+use crate::{
+    History, Operation, Ticks, Verdict, distinct, explain,
+    hash::{FastMap, FastSet},
+    sort,
+};
 
 /// The page's data. Operations are rows, to keep the file small.
 #[derive(Serialize)]
@@ -18,6 +22,8 @@ struct Page<'a> {
     stuck: Option<usize>,
     /// The few operations that contradict each other, the stuck one among them.
     counterexample: Vec<usize>,
+    /// Those of them that the stuck one conflicts with.
+    conflicting: Vec<usize>,
     /// The operations that are drawn together above the lanes, as (operation, rank of its call, rank of its
     /// return); see [`together`].
     together: Vec<(usize, usize, usize)>,
@@ -166,15 +172,18 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
     sort::by_key(&mut operations, |&number| (history.operation(number).call, number));
     let row_indices = operations.iter().copied().zip(0..).collect::<FastMap<usize, usize>>();
     let shown = |number: &usize| row_indices.get(number).copied();
-    let (stuck, counterexample) = match verdict {
-        Verdict::NotLinearizable(violation) => {
-            (shown(&violation.stuck), violation.counterexample.iter().filter_map(shown).collect())
-        }
-        _ => (None, Vec::new()),
+    let (stuck, counterexample, conflicting) = match verdict {
+        Verdict::NotLinearizable(violation) => (
+            shown(&violation.stuck),
+            violation.counterexample.iter().filter_map(shown).collect(),
+            explain::conflicting(history, violation).iter().filter_map(shown).collect(),
+        ),
+        _ => (None, Vec::new(), Vec::new()),
     };
 
     let operations = operations.into_iter().map(row).collect::<Vec<_>>();
-    let together = stuck.map_or_else(Vec::new, |stuck| together(&operations, &counterexample, stuck));
+    let together =
+        stuck.map_or_else(Vec::new, |stuck| together(&operations, &counterexample, &conflicting, stuck));
     let mut labels = vec![String::new(); keys.len()];
     for (label, index) in &keys {
         labels[*index].clone_from(label);
@@ -186,6 +195,7 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
         reason,
         stuck,
         counterexample,
+        conflicting,
         together,
         clients,
         keys: labels,
@@ -200,9 +210,15 @@ const TOGETHER: usize = 20;
 /// Returns the operations of a counterexample, each with the ranks of its call and its return among their
 /// times. Ranks keep the order of events and drop the distances, so that operations that are hours apart fit
 /// into one picture.
-fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize, usize, usize)> {
+fn together(
+    rows: &[Row],
+    counterexample: &[usize],
+    conflicting: &[usize],
+    stuck: usize,
+) -> Vec<(usize, usize, usize)> {
     let mut shown = counterexample.to_vec();
-    sort::by_key(&mut shown, |index| index.abs_diff(stuck));
+    let conflicting = conflicting.iter().copied().chain([stuck]).collect::<FastSet<usize>>();
+    sort::by_key(&mut shown, |index| (!conflicting.contains(index), index.abs_diff(stuck)));
     shown.truncate(TOGETHER);
     shown.sort_unstable();
 

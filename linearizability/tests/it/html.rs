@@ -71,6 +71,22 @@ fn the_stuck_operation_is_marked_and_explained() {
 }
 
 #[test]
+fn only_the_operations_that_decide_the_contradiction_conflict() {
+    let one_by_one = |operations: Vec<(Op, Output)>| {
+        let timed = (0..)
+            .zip(operations)
+            .map(|(nth, (op, output))| Operation::called(1, 2 * nth, op).returned(2 * nth + 1, output));
+        data(&page(&History::new(timed).expect("a history")))["conflicting"].take()
+    };
+    let found = |value: i64| Output::Value(value.into());
+
+    let writes = [1, 2].map(|value| (Op::Write(value.into()), Output::Null));
+    assert_eq!(one_by_one([&writes[..], &[(Op::Read, found(1))]].concat()), serde_json::json!([1]));
+    let enqueues = [1, 2].map(|value| (Op::Enq(value.into()), Output::Null));
+    assert_eq!(one_by_one([&enqueues[..], &[(Op::Deq, found(2))]].concat()), serde_json::json!([0]));
+}
+
+#[test]
 fn values_cannot_break_out() {
     let evil = "</script><script>alert(1)</script><!--";
     let history = History::new([Operation::called(1, 0, Op::Write(evil.into())).returned(1, Output::Null)]);

@@ -2,16 +2,26 @@
 const data = JSON.parse(document.getElementById('data').textContent);
 const $ = (id) => document.getElementById(id);
 const LANE = 24, LEFT = 70, TOP = 22;
+// A canvas cannot have any height, so the lanes come in pages of this many.
+const PAGE = 100;
 const operations = data.operations.map(([lane, key, call, end, text, line, moment, place], number) =>
   ({ number, lane, key, call, end, text, line, moment, place }));
 const last = operations.reduce((most, it) => Math.max(most, it.call, it.end ?? 0), 1);
 const lanes = data.clients.map(() => []);
 for (const it of operations) lanes[it.lane].push(it);
 const order = operations.filter((it) => it.place !== null).sort((a, b) => a.place - b.place);
-order.forEach((it, rank) => { it.rank = rank; });
-// The few operations that contradict each other.
-const contradiction = data.counterexample.map((number) => operations[number]);
-for (const it of contradiction) it.contradicts = true;
+
+// Each operation of the counterexample has a `part` in it, which is also the class of its bar.
+const stuck = operations[data.stuck], conflicting = data.conflicting.map((number) => operations[number]);
+const counterexample = data.counterexample.map((number) => operations[number]).sort((a, b) => a.number - b.number);
+for (const it of counterexample) it.part = 'context';
+for (const it of conflicting) it.part = 'conflict';
+if (stuck) stuck.part = 'stuck';
+const MARKS = { stuck: '✗ ', conflict: '≠ ' };
+const marked = (it) => `${MARKS[it.part] ?? ''}${it.text}`;
+
+// The buttons "previous" and "next" go through these operations.
+const walk = stuck ? counterexample : order;
 
 // The window: times from `from` to `to`, lanes from `top` on.
 let from = 0, to = last, top_ = 0, key = -1, chosen = null;
@@ -56,16 +66,15 @@ function visible(lane) {
   return found;
 }
 
-const rowsThatFit = () => Math.max(1, Math.min(lanes.length, Math.floor((innerHeight * 0.6 - TOP) / LANE)));
-
 function draw() {
-  const color = style(), fit = rowsThatFit(), height = TOP + fit * LANE + 4;
+  const color = style(), fit = Math.min(PAGE, lanes.length - top_), height = TOP + fit * LANE + 4;
   const pen = prepare(canvas, height);
   pen.fillStyle = color('ink');
-  const step = 10 ** Math.floor(Math.log10((to - from) / 4 || 1));
+  const least = Math.max(1, (to - from) * 80 / (width() - LEFT)), power = 10 ** Math.floor(Math.log10(least));
+  const step = [1, 2, 5, 10].find((factor) => factor * power >= least) * power;
   for (let tick = Math.ceil(from / step) * step; tick <= to; tick += step) {
     pen.fillRect(x(tick), TOP - 6, 1, 4);
-    if ((to - from) / step < 16 || Math.round(tick / step) % 5 === 0) pen.fillText(withUnit(tick), x(tick) + 2, 9);
+    pen.fillText(withUnit(tick), x(tick) + 2, 9);
   }
   lanes.slice(top_, top_ + fit).forEach((lane, row) => {
     const y = TOP + row * LANE;
@@ -81,7 +90,7 @@ function draw() {
     for (const it of visible(lane)) {
       const begin = x(it.call), end = it.end === null ? width() + 9 : x(it.end);
       // What is smaller than a pixel and falls upon another is that pixel.
-      if (end - begin < 1 && Math.floor(begin) === drawn && it !== chosen && !it.contradicts) continue;
+      if (end - begin < 1 && Math.floor(begin) === drawn && it !== chosen && !it.part) continue;
       drawn = Math.floor(begin);
       bar(pen, color, it, begin, Math.max(end, begin + 1), y);
     }
@@ -92,25 +101,34 @@ function draw() {
 }
 
 function bar(pen, color, it, begin, end, y) {
-  const isStuck = it.number === data.stuck;
-  pen.fillStyle = it === chosen ? color('chosen') : isStuck ? color('bad') : color('bar');
-  pen.fillRect(begin, y + 4, end - begin, LANE - 9);
-  if (it.contradicts) {
-    // A shape as well as a colour.
-    pen.strokeStyle = color(isStuck ? 'ink' : 'bad');
-    pen.lineWidth = 2;
-    pen.strokeRect(begin, y + 3, end - begin, LANE - 7);
-    pen.fillStyle = color('ink');
-    pen.fillText(isStuck ? '✗' : '•', begin - 14, y + LANE / 2);
+  const box = [begin, y + 4, end - begin, LANE - 9];
+  pen.fillStyle = color({ stuck: 'bad', conflict: 'conflict' }[it.part] ?? 'bar');
+  pen.fillRect(...box);
+
+  // Each part has a frame or a sign as well as a colour.
+  pen.lineWidth = 2;
+  if (it.part) {
+    pen.strokeStyle = color(it.part === 'context' ? 'quiet' : 'bad');
+    pen.setLineDash(it.part === 'context' ? [5, 3] : []);
+    pen.strokeRect(...box);
+    pen.setLineDash([]);
+    pen.fillStyle = color('bad');
+    pen.fillText(MARKS[it.part] ?? '', begin - 14, y + LANE / 2);
+  }
+  if (it === chosen) {
+    pen.strokeStyle = color('chosen');
+    pen.strokeRect(begin - 3, y + 1, end - begin + 6, LANE - 3);
   }
   if (it.moment !== null) {
     pen.fillStyle = color('point');
     pen.fillRect(x(it.moment) - 1, y + 2, 2, LANE - 5);
   }
-  if (end - begin > 30) {
-    pen.fillStyle = isStuck && it !== chosen ? color('paper') : color('ink');
-    pen.fillText(it.text, Math.max(begin, LEFT) + 4, y + LANE / 2 - 0.5, Math.max(10, end - Math.max(begin, LEFT) - 6));
-  }
+
+  const start = Math.max(begin, LEFT) + 4, room = end - start - 2;
+  if (room < 24) return;
+  const letters = Math.floor(it.text.length * room / pen.measureText(it.text).width);
+  pen.fillStyle = color(it.part === 'stuck' ? 'paper' : 'ink');
+  pen.fillText(letters < it.text.length ? `${it.text.slice(0, letters - 1)}…` : it.text, start, y + LANE / 2 - 0.5, room);
 }
 
 const buckets = new Array(200).fill(0);
@@ -121,9 +139,9 @@ function drawOverview(color) {
   const pen = prepare(overview, 40), across = overview.clientWidth;
   pen.fillStyle = color('bar');
   buckets.forEach((count, at) => pen.fillRect(at / 200 * across, 40 - count / most * 36, across / 200, 40));
-  if (data.stuck !== null) {
+  if (stuck) {
     pen.fillStyle = color('bad');
-    pen.fillRect(operations[data.stuck].call / last * across - 1, 0, 3, 40);
+    pen.fillRect(stuck.call / last * across - 1, 0, 3, 40);
   }
   pen.strokeStyle = color('ink');
   pen.strokeRect(from / last * across + 0.5, 1, Math.max(3, (to - from) / last * across - 1), 38);
@@ -139,34 +157,46 @@ function list() {
   const all = lanes.flatMap(visible).sort((a, b) => a.call - b.call).slice(0, 500);
   for (const it of all) {
     const row = body.insertRow();
-    for (const cell of [data.clients[it.lane], it.text, ...timesOf(it), it.line]) {
+    for (const cell of [data.clients[it.lane], marked(it), ...timesOf(it), it.line]) {
       row.insertCell().textContent = cell;
     }
   }
 }
 
-// The operations that contradict each other may be far apart in time and in lanes, so they also get a picture of their own.
+// The operations of the counterexample may be far apart in time and in lanes, so they also get a picture of their own.
 function listTogether() {
-  const table = $('together'), ranks = 1 + Math.max(...data.together.map(([, , end]) => end));
-  table.hidden = data.together.length < 2;
-  table.caption.textContent = data.together.length < contradiction.length
-    ? `${data.together.length} of the ${contradiction.length} operations that contradict each other`
-    : 'The operations that contradict each other';
+  const ranks = 1 + Math.max(...data.together.map(([, , end]) => end));
   for (const [number, begin, end] of data.together) {
-    const it = operations[number], row = table.tBodies[0].insertRow(), isStuck = number === data.stuck;
-    row.className = isStuck ? 'stuck' : '';
+    const it = operations[number], row = $(it.part === 'context' ? 'context' : 'conflict').insertRow();
     const button = row.insertCell().appendChild(document.createElement('button'));
     button.textContent = it.line;
-    button.title = 'show it in its lane';
-    button.onclick = () => { around(it); choose(it, true); };
-    const text = it.text.length > 80 ? `${it.text.slice(0, 79)}…` : it.text;
-    for (const cell of [data.clients[it.lane], isStuck ? `✗ ${text}` : text, ...timesOf(it).slice(0, 2)]) {
-      row.insertCell().textContent = cell;
-    }
+    button.ariaLabel = `show line ${it.line} in its lane`;
+    button.onclick = () => reveal(it);
+    row.insertCell().textContent = data.clients[it.lane];
+    row.insertCell().textContent = shortened(marked(it));
+
     const interval = row.insertCell().appendChild(document.createElement('div'));
+    interval.className = `bar ${it.part}`;
     interval.style.marginLeft = `${100 * begin / ranks}%`;
     interval.style.width = `${100 * (end - begin + 0.8) / ranks}%`;
   }
+
+  const leftOut = counterexample.length - data.together.length;
+  $('context').rows[0].cells[0].textContent = `No order of these others resolves it${leftOut ? `; the lanes have ${leftOut} more` : ''}`;
+  $('context').hidden = $('context').rows.length === 1 && !leftOut;
+  $('together').hidden = false;
+}
+
+const shortened = (text) => (text.length > 120 ? `${text.slice(0, 119)}…` : text);
+
+// Says in one sentence which operations conflict.
+function conflictInWords() {
+  const named = (it) => `line ${it.line} (${shortened(it.text)})`;
+  if (!conflicting.length) return `No operation explains the result of ${named(stuck)}.`;
+
+  const others = conflicting.length > 3 ? `${conflicting.length} other operations` : new Intl.ListFormat('en').format(conflicting.map(named));
+  const areEarlier = conflicting.every((it) => it.end < stuck.call);
+  return `The result of ${named(stuck)} conflicts with ${others}${areEarlier ? `, which had returned before line ${stuck.line} was called` : ''}.`;
 }
 
 function show(begin, end) {
@@ -179,40 +209,46 @@ function show(begin, end) {
 const zoom = (factor, around = (from + to) / 2) => show(around - (around - from) * factor, around + (to - around) * factor);
 const move = (part) => show(from + (to - from) * part, to + (to - from) * part);
 
-function choose(it, follow) {
+function choose(it) {
   chosen = it;
   if (it) {
-    const place = it.place === null ? 'not placed in the order' : `number ${it.place + 1} of the order, at ${withUnit(it.moment)}`;
-    $('details').textContent =
-      `client ${data.clients[it.lane]}  ${it.text}  [${withUnit(it.call)}, ${it.end === null ? 'never' : withUnit(it.end)}]  line ${it.line}; ${place}`;
-    if (follow) {
-      const at = it.moment ?? it.call;
-      top_ = Math.max(0, Math.min(lanes.length - rowsThatFit(), it.lane - Math.floor(rowsThatFit() / 2)));
-      if (at < from || at > to) return show(at - (to - from) / 2, at + (to - from) / 2);
-    }
+    const interval = `called at ${withUnit(it.call)}, ${it.end === null ? 'no response' : `returned at ${withUnit(it.end)}`}`;
+    const place = it.place === null ? '' : `; number ${it.place + 1} of the order`;
+    $('details').textContent = `line ${it.line}, client ${data.clients[it.lane]}: ${marked(it)}; ${interval}${place}`;
+    top_ = it.lane - it.lane % PAGE;
+    $('page').value = top_;
   }
   draw();
 }
 
-const around = (it) => {
-  const length = Math.max(1, (it.end ?? it.call) - it.call);
-  show(it.call - 4 * length, it.call + 5 * length);
-};
+// Chooses an operation, and brings it into sight.
+function reveal(it) {
+  choose(it);
+  const at = it.moment ?? it.call;
+  if (at < from || at > to) show(at - (to - from) / 2, at + (to - from) / 2);
 
-const next = (step) => {
-  if (!order.length) return;
-  const rank = chosen?.rank === undefined ? 0 : chosen.rank + step;
-  choose(order[Math.max(0, Math.min(order.length - 1, rank))], true);
-};
+  const y = canvas.getBoundingClientRect().top + TOP + (it.lane - top_) * LANE;
+  if (y < $('controls').offsetHeight || y + LANE > innerHeight) scrollBy(0, y - innerHeight * 0.6);
+}
+
+function next(by) {
+  if (!walk.length) return;
+  const place = walk.indexOf(chosen);
+  reveal(place < 0 ? walk[0] : walk.at((place + by) % walk.length));
+}
+
+function showContradiction() {
+  const first = conflicting.reduce((least, it) => Math.min(least, it.call), stuck.call);
+  const end = conflicting.reduce((most, it) => Math.max(most, it.end), stuck.end ?? stuck.call);
+  const margin = Math.max(2, (end - first) * 0.2);
+  show(first - margin, end + margin);
+}
 
 canvas.addEventListener('wheel', (event) => {
+  // Without a key the wheel scrolls the page, as everywhere.
+  if (!event.ctrlKey) return;
   event.preventDefault();
-  if (event.shiftKey) {
-    top_ = Math.max(0, Math.min(lanes.length - rowsThatFit(), top_ + Math.sign(event.deltaY)));
-    draw();
-  } else {
-    zoom(event.deltaY > 0 ? 1.25 : 0.8, time(event.offsetX));
-  }
+  zoom(event.deltaY > 0 ? 1.25 : 0.8, time(event.offsetX));
 }, { passive: false });
 let grip = null;
 canvas.addEventListener('pointerdown', (event) => {
@@ -233,51 +269,58 @@ canvas.addEventListener('pointerup', (event) => {
   }
   grip = null;
 });
-canvas.addEventListener('keydown', (event) => {
+// A finger that scrolls the page cancels its press.
+canvas.addEventListener('pointercancel', () => { grip = null; });
+addEventListener('keydown', (event) => {
+  if (event.ctrlKey || event.metaKey || event.altKey || event.target.matches('select')) return;
   const act = {
-    ArrowLeft: () => move(-0.2), ArrowRight: () => move(0.2),
-    ArrowUp: () => { top_ = Math.max(0, top_ - 1); draw(); },
-    ArrowDown: () => { top_ = Math.max(0, Math.min(lanes.length - rowsThatFit(), top_ + 1)); draw(); },
+    ArrowLeft: () => move(-0.2), ArrowRight: () => move(0.2), n: () => next(1), p: () => next(-1),
     '+': () => zoom(0.8), '=': () => zoom(0.8), '-': () => zoom(1.25), 0: () => show(0, last),
-    n: () => next(1), p: () => next(-1),
   }[event.key];
-  if (act) { event.preventDefault(); act(); }
+  if (!act) return;
+  event.preventDefault();
+  act();
 });
 overview.addEventListener('pointerdown', (event) => {
   const at = event.offsetX / overview.clientWidth * last;
   show(at - (to - from) / 2, at + (to - from) / 2);
 });
+$('previous').onclick = () => next(-1);
+$('next').onclick = () => next(1);
+$('to-contradiction').onclick = () => { showContradiction(); reveal(stuck); };
 $('in').onclick = () => zoom(0.5);
 $('out').onclick = () => zoom(2);
 $('all').onclick = () => show(0, last);
 $('list').addEventListener('toggle', list);
-$('key').append(new Option('all', -1), ...data.keys.map((label, place) => new Option(label || 'the only one', place)));
+$('objects').hidden = data.keys.length < 2;
+$('key').append(new Option('all', -1));
+data.keys.forEach((label, place) => $('key').append(new Option(label, place)));
 $('key').onchange = (event) => { key = Number(event.target.value); draw(); };
+$('pages').hidden = lanes.length <= PAGE;
+for (let first = 0; first < lanes.length; first += PAGE) $('page').append(new Option(`from ${data.clients[first]}`, first));
+$('page').onchange = (event) => { top_ = Number(event.target.value); draw(); };
 addEventListener('resize', draw);
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw);
 
 document.title = $('title').textContent = `${data.title}: ${operations.length} operations`;
-$('verdict').textContent = `${data.verdict}. ${data.reason}`;
+$('verdict').textContent = stuck ? `✗ Not linearizable. ${conflictInWords()}` : `${data.verdict}. ${data.reason}`;
+$('walk').textContent = `n and p go through ${stuck ? 'the counterexample' : 'the order'}.`;
+for (const item of document.querySelectorAll('.of-violation')) item.hidden = !stuck;
 if (data.times) {
-  $('times').hidden = false;
   $('times').textContent = `Times count from the first call, at ${data.times.since}${unit && `, in ${unit}`}.`;
   if (unit) document.querySelectorAll('th.time').forEach((head) => { head.textContent += ` (${unit})`; });
 }
-$('verdict').className = data.stuck === null ? '' : 'bad';
-if (data.stuck !== null) {
-  const stuck = operations[data.stuck];
-  $('to-stuck').hidden = false;
-  const first = contradiction.reduce((least, it) => Math.min(least, it.call), last);
-  const end = contradiction.reduce((most, it) => Math.max(most, it.end ?? it.call), 0);
-  listTogether();
-  $('to-stuck').onclick = () => { around(stuck); choose(stuck, true); };
+
+if (stuck) {
+  $('verdict').className = 'bad';
+  $('why').textContent = `The checker’s reason: ${data.reason}`;
   $('to-contradiction').hidden = false;
-  $('to-contradiction').textContent = `the ${contradiction.length} operations that contradict each other`;
-  $('to-contradiction').onclick = () => show(first - (end - first) * 0.05, end + (end - first) * 0.05);
-  around(stuck);
-  choose(stuck, true);
+  listTogether();
+  showContradiction();
+  choose(stuck);
 } else if (operations.length > 300) {
   show(0, last * 300 / operations.length);
 } else {
   show(0, last);
 }
+document.documentElement.dataset.ready = 'yes';
