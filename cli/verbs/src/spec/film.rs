@@ -1,8 +1,10 @@
 //! `--html` and `--svg`: the timeline of a model's counterexample.
 //!
-//! A variable that is a function of nodes, such as `role` of `Server`, is split among their lanes. The acting
-//! node is inferred: it is an argument of the action whose variables changed, or that a new message names as
-//! its sender.
+//! A variable that is a function of nodes, such as `role` of `Server`, is split among their lanes, and so is a
+//! set of nodes, such as `voted`. The acting node is inferred: it is an argument of the action whose variables
+//! changed, or that a new message names as its sender.
+
+use std::collections::BTreeSet;
 
 use serde_json::{Map, Value as Json};
 use synod_film::{Act, Film, Handled};
@@ -135,10 +137,11 @@ fn acts(behaviour: &[TraceState], labels: Vec<Label>, loop_start: Option<usize>)
     let trace_states: Vec<_> =
         behaviour.iter().zip(labels).map(|(it, label)| State::new(it, label)).collect();
     let nodes = nodes(&trace_states);
+    let node_sets = node_sets(&trace_states, &nodes);
 
     let mut acts: Vec<Act> = Vec::new();
     for (index, trace_state) in trace_states.iter().enumerate() {
-        let states = trace_state.split_by_node(&nodes);
+        let states = trace_state.split_by_node(&nodes, &node_sets);
         let (name, node, handled) = match index.checked_sub(1) {
             None => ("the first state".to_owned(), None, None),
             Some(before) => {
@@ -189,13 +192,19 @@ impl State {
     }
 
     /// Splits the state into the variables of each node, followed by the remaining ones.
-    fn split_by_node(&self, nodes: &[String]) -> Vec<Json> {
+    fn split_by_node(&self, nodes: &[String], node_sets: &[&str]) -> Vec<Json> {
         let mut lanes = vec![Map::new(); nodes.len() + 1];
         for (name, value) in &self.variables {
             match value {
                 Value::Function(pairs) if pairs.iter().all(|(key, _)| lane_of(nodes, key).is_some()) => {
                     for (key, value) in pairs {
                         lanes[lane_of(nodes, key).unwrap_or(nodes.len())].insert(name.clone(), value.json());
+                    }
+                }
+                Value::Set(members) if node_sets.contains(&name.as_str()) => {
+                    for (lane, variables) in lanes.iter_mut().enumerate().take(nodes.len()) {
+                        let is_member = members.iter().any(|member| lane_of(nodes, member) == Some(lane));
+                        variables.insert(format!("in {name}"), is_member.into());
                     }
                 }
                 _ => drop(lanes[nodes.len()].insert(name.clone(), value.json())),
@@ -226,8 +235,32 @@ fn nodes(trace_states: &[State]) -> Vec<String> {
     nodes
 }
 
-/// Guesses which node took a step: the first one among the action's arguments, or else the only one that
-/// changed. `new` has the messages that the step sent.
+/// Returns the variables that are sets of nodes, and so hold a flag for each node. A set whose name begins like
+/// that of a shared variable, as `tmPrepared` does beside `tmState`, belongs to the owner of that variable.
+fn node_sets<'a>(trace_states: &'a [State], nodes: &[String]) -> Vec<&'a str> {
+    let mut sets = BTreeSet::new();
+    let mut shared = BTreeSet::new();
+    for (name, value) in trace_states.iter().flat_map(|state| &state.variables) {
+        match value {
+            Value::Set(members) if members.is_empty() => false,
+            Value::Set(members) if members.iter().all(|it| lane_of(nodes, it).is_some()) => sets.insert(name),
+            Value::Function(pairs) if pairs.iter().all(|(key, _)| lane_of(nodes, key).is_some()) => false,
+            _ => shared.insert(name),
+        };
+    }
+
+    let has_owner = |set: &str| shared.iter().any(|other| first_word(other) == first_word(set));
+    sets.into_iter().map(String::as_str).filter(|set| !has_owner(set)).collect()
+}
+
+/// Returns `tm` for `tmState` and for `tm_state`.
+fn first_word(name: &str) -> &str {
+    let end = name.char_indices().skip(1).find(|(_, letter)| letter.is_uppercase() || *letter == '_');
+    end.map_or(name, |(end, _)| &name[..end])
+}
+
+/// Guesses which node took a step: the first one among the action's arguments that changed, or else the only
+/// one that changed. `new` has the messages that the step sent.
 fn acting_node(
     trace_state: &State,
     nodes: &[String],
@@ -244,9 +277,9 @@ fn acting_node(
 
     // The first node that an action names may only be the one to which something is done. The node that acts
     // has changed or sent something.
-    let first = trace_state.arguments.iter().find_map(|argument| lane_of(nodes, argument));
-    if first.is_some_and(|node| changed(node) || is_sender(&node)) {
-        return first;
+    let mut named = trace_state.arguments.iter().filter_map(|argument| lane_of(nodes, argument));
+    if let Some(node) = named.find(|node| changed(*node) || is_sender(node)) {
+        return Some(node);
     }
     let mut all = (0..nodes.len()).filter(|node| changed(*node));
     match (all.next(), all.next()) {
