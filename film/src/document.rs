@@ -66,6 +66,10 @@ struct Head<'a> {
     /// The partitions made in the debugger: the first row, the row at which it ended if it did, and the
     /// nodes.
     cuts: Vec<(i64, Option<i64>, &'a [NodeId])>,
+    /// The partition behind a counterexample: its first row, the nodes of one side, and its label.
+    partition: Option<(i64, &'a [NodeId], String)>,
+    /// The faults of the run that the algorithm does not tolerate.
+    beyond: &'a [String],
     snapshots: Vec<SnapshotRows<'a>>,
     /// The names of messages whose arrows are not plain, each with its look.
     looks: Vec<(i64, u8)>,
@@ -180,6 +184,11 @@ pub(crate) fn document(
         fault_rows: recording.fault_rows(&range),
         legend: Legend::of(recording),
         cuts: teaching.cuts.iter().map(|cut| (row(cut.start), cut.end.map(row), &cut.nodes[..])).collect(),
+        partition: teaching.partition.as_ref().map(|partition| {
+            let start = recording.steps.partition_point(|step| step.number < partition.after);
+            (row(start), &partition.sides[0][..], partition.in_words())
+        }),
+        beyond: &teaching.beyond,
         before: before.into_iter().map(|view| cut.views.intern(view)).collect(),
     };
     let mut at = head.at;

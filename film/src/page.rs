@@ -8,6 +8,7 @@ const SHARED: &[&str] = &[
     include_str!("page/data.js"),
     include_str!("page/words.js"),
     include_str!("page/marks.js"),
+    include_str!("page/pace.js"),
     include_str!("page/panel.js"),
     include_str!("page/rows.js"),
     include_str!("page/captions.js"),
@@ -46,6 +47,7 @@ const MODULES: &[&str] = &[
     include_str!("page/overview.js"),
     include_str!("page/chart.js"),
     include_str!("page/lecture.js"),
+    include_str!("page/search.js"),
     include_str!("page/main.js"),
 ];
 

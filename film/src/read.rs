@@ -180,6 +180,7 @@ impl Reading {
         recording.finish();
         if recording.is_timeless {
             untimed::redirect(&mut recording);
+            untimed::explain_drops(&mut recording);
         }
         if let Some(interpreter) = self.interpreter.as_deref_mut().filter(|_| self.has_rows) {
             recording.add_rows_after_gaps(interpreter);

@@ -1,14 +1,21 @@
 //! Timeline features for lectures and the debugger: the opening step, manual partitions, and the run to
 //! continue from.
-use synod_protocol::NodeId;
+use std::collections::BTreeSet;
 
-use crate::{Film, document, opening::Opening, page};
+use synod_protocol::{NodeId, fault::Fault};
+
+use crate::{Film, Partition, document, opening::Opening, page};
 
 /// The data of a timeline beyond its trace and its verdict.
 #[derive(Debug, Default)]
 pub(crate) struct Teaching {
     pub is_lecture: bool,
     pub cuts: Vec<Cut>,
+    pub partition: Option<Partition>,
+    /// The faults that no step shows.
+    pub faults: BTreeSet<Fault>,
+    /// The names of the faults that the algorithm does not tolerate.
+    pub beyond: Vec<String>,
     pub origin: Option<String>,
     pub chart: Option<page::Chart>,
 }
@@ -84,7 +91,7 @@ impl Film {
     }
 
     /// Returns the index of the last step whose number is no larger than this one.
-    fn index_of(&self, number: u64) -> Option<usize> {
+    pub(crate) fn index_of(&self, number: u64) -> Option<usize> {
         self.recording.steps.partition_point(|step| step.number <= number).checked_sub(1)
     }
 }

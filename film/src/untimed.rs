@@ -2,7 +2,7 @@
 //! packets have no numbers.
 //!
 //! A send is therefore matched to a delivery by sender, receiver and value.
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use crate::recording::{Delivery, Kind, NOT_HERE, Packet, Recording};
 
@@ -67,6 +67,24 @@ pub(crate) fn redirect(recording: &mut Recording) {
         if is_for_client && is_redirection && packet.delivery == Delivery::Underway {
             packet.end = packet.sent;
             packet.delivery = Delivery::Arrived;
+        }
+    }
+}
+
+/// Marks the messages that were dropped while their receiver was down. A list of actions gives no reason for a
+/// drop.
+pub(crate) fn explain_drops(recording: &mut Recording) {
+    let mut down = HashSet::new();
+    for step in &recording.steps {
+        if step.is_end() {
+            down.insert(step.lane);
+        } else if step.kind == Kind::Booted {
+            down.remove(&step.lane);
+        } else if let (Kind::Dropped, Some(packet)) = (step.kind, step.packet) {
+            let packet = &mut recording.packets[packet as usize];
+            if packet.to.is_some() && down.contains(&packet.to) {
+                packet.delivery = Delivery::Down;
+            }
         }
     }
 }

@@ -23,7 +23,7 @@ def lessons() -> list[dict[str, Any]]:
 
 
 def for_students(name: str, lesson: dict[str, Any]) -> dict[str, Any]:
-    shown = ("title", "question", "about", "algorithm", "nodes", "seed", "mutant", "correct")
+    shown = ("title", "question", "about", "algorithm", "nodes", "seed", "mutant", "chapter", "correct")
     return {key: lesson.get(key) for key in shown} | {
         "name": name,
         "set": lesson.get("set", []),

@@ -15,6 +15,7 @@ mod markdown;
 mod never;
 mod questions;
 mod recording;
+mod search;
 mod site;
 
 pub use check::{Report, check};

@@ -28,13 +28,17 @@ pub(crate) fn contents(summary: &str) -> Vec<Listed> {
     pages
 }
 
-/// `playground` is the address of the debugger's page, which gets the links to runs.
-pub(crate) fn render(text: &str, playground: &str) -> String {
+/// Parses a page, and gives its headings their anchors.
+pub(crate) fn parse(text: &str) -> Vec<Event<'_>> {
     let mut events: Vec<Event<'_>> = Parser::new_ext(text, Options::ENABLE_TABLES).collect();
     name_headings(&mut events);
+    events
+}
 
+/// `playground` is the address of the debugger's page, which gets the links to runs.
+pub(crate) fn render(text: &str, playground: &str) -> String {
     let mut comment = None;
-    let events = events.into_iter().flat_map(|event| match event {
+    let events = parse(text).into_iter().flat_map(|event| match event {
         Event::Start(Tag::Link { link_type, dest_url, title, id }) => {
             let run = dest_url.split_once("playground.md#").filter(|(_, run)| run.contains('='));
             let run = run.map(|(_, run)| format!("{playground}#{run}").into());

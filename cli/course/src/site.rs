@@ -14,7 +14,7 @@ use synod_cli_lessons::{Playground, names_in, percent_decoded};
 use crate::{
     ANSWERS,
     markdown::{Listed, code, comment_sign, contents, escaped, render},
-    recording,
+    recording, search,
 };
 
 /// A larger file is not shown.
@@ -45,14 +45,18 @@ impl Site {
         Site { has_answers, ..self }
     }
 
-    /// Answers a request. Only a POST has a body.
-    pub fn answer(&mut self, path: &str, body: Option<&str>) -> Answer {
+    /// Answers a request. Only a search has a query, and only a POST has a body.
+    pub fn answer(&mut self, path: &str, query: &str, body: Option<&str>) -> Answer {
         if let Some(path) = path.strip_prefix(Site::PLAYGROUND) {
             return self.answer_playground(path, body);
         }
         if body.is_some() {
             return Answer::refused(405, "the pages of the course can only be read");
         }
+        if path == "search" {
+            return self.search(query);
+        }
+
         // This leads from the page to the top of the tree.
         let top = format!("./{}", "../".repeat(path.matches('/').count()));
         let path = percent_decoded(path);
@@ -61,6 +65,26 @@ impl Site {
                 format!("<h1>Not found</h1><p>Synod's sources have no {} to show.</p>", escaped(&path));
             Answer { status: 404, ..self.page(&path, &top, "Not found", &main) }
         })
+    }
+
+    fn search(&self, query: &str) -> Answer {
+        let words = query.split('&').find_map(|part| part.strip_prefix("q=")).unwrap_or_default();
+        let words = percent_decoded(&words.replace('+', " "));
+
+        let mut pages = Vec::new();
+        for page in self.listed_pages() {
+            if let Some(file) = self.file(&page.path).filter(|file| self.shows(file)) {
+                pages.push((page, synod_cli_encoding::read(file).unwrap_or_default()));
+            }
+        }
+        self.page("search", "./", "Search", &search::results(&words, &pages))
+    }
+
+    fn listed_pages(&self) -> Vec<Listed> {
+        let summary = synod_cli_encoding::read(self.root.join("docs/SUMMARY.md")).unwrap_or_default();
+        let mut pages = contents(&summary);
+        pages.retain(|page| self.has_answers || page.path != ANSWERS);
+        pages
     }
 
     fn answer_playground(&mut self, path: &str, body: Option<&str>) -> Answer {
@@ -132,9 +156,7 @@ impl Site {
     }
 
     fn page(&self, path: &str, top: &str, title: &str, main: &str) -> Answer {
-        let mut pages =
-            contents(&synod_cli_encoding::read(self.root.join("docs/SUMMARY.md")).unwrap_or_default());
-        pages.retain(|page| self.has_answers || page.path != ANSWERS);
+        let pages = self.listed_pages();
         let here = pages.iter().position(|page| page.path == path);
         let neighbour = |place: Option<usize>, relation: &str, label: &str| {
             let page = pages.get(place?)?;

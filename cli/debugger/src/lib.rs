@@ -12,9 +12,11 @@ mod run;
 mod session;
 mod state;
 pub mod steps;
+mod tabs;
 
 pub use session::Session;
 use synod_lab_core::Subject;
+pub use tabs::Tabs;
 
 /// A session takes at most this many actions, because undo executes them all again.
 pub(crate) const MAX_ACTIONS: usize = 20_000;
@@ -89,17 +91,15 @@ pub fn open(lines: &str, find: impl Fn(&str) -> Option<&'static Subject>) -> Res
 }
 
 /// Returns the page with a list of algorithms and lessons to choose from.
-pub fn page_with(catalog: &serde_json::Value) -> Answer {
-    // With its `<` escaped, the text cannot end the element.
-    let data = catalog.to_string().replace('<', "\\u003c");
-    let element = format!("<script type=\"application/json\" id=\"catalog\">{data}</script>\n<script");
-    Answer::of("text/html; charset=utf-8", page(true).replacen("<script", &element, 1))
-}
-
-fn page(offers_test: bool) -> String {
+fn page(catalog: &serde_json::Value, offers_test: bool) -> Answer {
     let hidden = if offers_test { "" } else { "#save-test { display: none }" };
     let chooser = include_str!("page/chooser/chooser.css");
     let style = [synod_film::page::SHARED_STYLE, include_str!("page/page.css"), chooser, hidden].concat();
     let page = include_str!("page/page.html").replace("{{style}}", &style);
-    page.replace("{{script}}", &synod_film::page::script(&[MODULES, CHOOSER].concat()))
+    let page = page.replace("{{script}}", &synod_film::page::script(&[MODULES, CHOOSER].concat()));
+
+    // With its `<` escaped, the text cannot end the element.
+    let data = catalog.to_string().replace('<', "\\u003c");
+    let element = format!("<script type=\"application/json\" id=\"catalog\">{data}</script>\n<script");
+    Answer::of("text/html; charset=utf-8", page.replacen("<script", &element, 1))
 }

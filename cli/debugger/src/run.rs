@@ -48,7 +48,9 @@ pub(crate) struct Run {
     pub cuts: BTreeSet<(NodeId, NodeId)>,
     /// The steps after which the set of fully partitioned nodes changed, each with the new set.
     pub cut_off: Vec<(u64, Vec<NodeId>)>,
-    /// The classes of faults so far, and the nodes that have crashed.
+    /// The steps that dropped a message on a cut link.
+    pub dropped_at_cuts: Vec<u64>,
+    /// The faults so far that no step shows, and the nodes that have crashed.
     pub faults: BTreeSet<Fault>,
     pub crashed: BTreeSet<NodeId>,
     /// How many redirects each client's latest call has followed.
@@ -73,6 +75,7 @@ impl Run {
             actions: Vec::new(),
             cuts: BTreeSet::new(),
             cut_off: Vec::new(),
+            dropped_at_cuts: Vec::new(),
             faults: BTreeSet::new(),
             crashed: BTreeSet::new(),
             clients: BTreeMap::new(),
@@ -187,9 +190,24 @@ impl Run {
         match time_of(&action).map_err(invalid)? {
             Some(time) if time > self.clock.time() => self.act_at(&action, Some(time)),
             // The actions of a counterexample have no times, and must happen as they do in its replay.
-            None if self.clock.now == 0 => self.act_at(&action, None),
+            None if self.clock.now == 0 => {
+                let overtakes = action.get("fire").is_some() && self.has_message_on_its_way();
+                self.act_at(&action, None)?;
+                if overtakes {
+                    self.faults.insert(Fault::Delay);
+                }
+                Ok(())
+            }
             _ => self.act(&action),
         }
+    }
+
+    /// Returns whether a message between nodes is in flight, and nothing is in its way.
+    fn has_message_on_its_way(&self) -> bool {
+        self.clock.in_flight().any(|packet| match (packet.address.from, packet.address.to) {
+            (Place::Node(from), Place::Node(to)) => self.cluster.is_up(to) && !self.is_cut(from, to),
+            _ => false,
+        })
     }
 
     /// Executes and records one action now. In a request or retry, `arrives` means that it is delivered at
@@ -206,28 +224,21 @@ impl Run {
         if let Some(client) = action["request"]["client"].as_u64() {
             self.clients.insert(ClientId(client as u32), 0);
         }
-        self.note_faults(action);
         self.answers += usize::from(action["deliver"]["kind"] == Address::ANSWER);
         self.follow();
+        self.note_faults(action);
         Ok(())
     }
 
-    /// Records the fault that an action amounts to, if any. A dropped message counts as a loss only if its
-    /// receiver is up, because otherwise the crash explains it.
+    /// Records what the steps of the last action do not say about its fault.
     fn note_faults(&mut self, action: &Json) {
         let node = |value: &Json| Some(NodeId(value["node"].as_u64()? as u32));
-        let is_lost =
-            action.get("drop").is_some_and(|it| node(&it["to"]).is_none_or(|to| self.cluster.is_up(to)));
-        if is_lost {
-            self.faults.insert(Fault::Loss);
+        if let (Some(from), Some(to)) = (node(&action["drop"]["from"]), node(&action["drop"]["to"]))
+            && self.is_cut(from, to)
+        {
+            self.dropped_at_cuts.push(self.steps - 1);
         }
-        if action["deliver"]["again"] == true {
-            self.faults.insert(Fault::Duplication);
-        }
-        if let Some(node) = node(&action["crash"]) {
-            self.faults.insert(Fault::Crash);
-            self.crashed.insert(node);
-        }
+        self.crashed.extend(node(&action["crash"]));
     }
 
     /// Brings the timeline and the clock up to date with the cluster.
@@ -331,13 +342,23 @@ impl Run {
                 &json!({ "request": { "client": client, "via": via, "request": request, "arrives": true } }),
             );
         }
-        let lines = typed_request(self.subject, client, via, text).map_err(|examples| {
-            format!("“{text}” is not a request of {}; examples: {examples}", self.subject.name)
+        let lines = typed_request(self.subject, client, via, text).map_err(|_| {
+            let examples = self.examples().join("” or “");
+            format!(
+                "“{text}” is not a request of {}; send one at a time, such as “{examples}”",
+                self.subject.name
+            )
         })?;
         for line in &lines {
             self.act(&serde_json::from_str(&line.json).unwrap_or_default())?;
         }
         Ok(())
+    }
+
+    /// Returns examples of requests, which the algorithm lists when it refuses one.
+    pub(crate) fn examples(&self) -> Vec<String> {
+        let listed = typed_request(self.subject, ClientId(1), NodeId(1), "").err();
+        listed.iter().flat_map(|listed| listed.split(", ")).map(str::to_owned).collect()
     }
 
     fn is_cut(&self, one: NodeId, other: NodeId) -> bool {
@@ -356,7 +377,7 @@ impl Run {
             }
         }
         if is_cut {
-            self.faults.insert(Fault::Loss);
+            self.faults.insert(Fault::Partition);
         }
 
         let alone: Vec<_> =

@@ -2,6 +2,9 @@
 //!
 //! Going back boots a new cluster and executes a changed list. A command such as `until` covers many events
 //! of the clock (arrivals, timeouts and calls), and each event adds steps to the trace.
+use std::rc::Rc;
+
+use synod_film::Partition;
 use synod_lab_core::{
     Counterexample, RunDefaults, Subject,
     counterexample::Schedule,
@@ -23,8 +26,8 @@ pub struct Session {
     pub(crate) opened: Counterexample,
     pub(crate) run: Run,
     pub(crate) done: Vec<ExecutedCommand>,
-    /// How many of the first commands came from a file or a link. The user has not seen them one by one.
-    opening: usize,
+    /// What the session has from a file, if it began with one.
+    file: Option<Rc<File>>,
     replaced: Vec<ReplacedCommands>,
     /// A message about the last command, which may be empty.
     pub told: String,
@@ -41,10 +44,18 @@ pub(crate) struct ExecutedCommand {
     pub steps: u64,
 }
 
+/// The run in a file. `file 17` stands for the first 17 of its commands, which would be too long for an
+/// address.
+struct File {
+    commands: Vec<String>,
+    partition: Option<Partition>,
+}
+
 /// A list of commands that `from` or `instead` has replaced.
 struct ReplacedCommands {
     commands: Vec<String>,
-    opening: usize,
+    /// The `from` or `instead` that replaced them.
+    cause: String,
     /// The length of the replacement.
     by: usize,
 }
@@ -55,24 +66,63 @@ pub(crate) fn is_waiting(command: &str) -> bool {
 }
 
 impl Session {
-    /// Begins after the actions of this run, each of which can be taken back.
+    /// Begins after the actions of this run, each of which can be taken back. A partition behind its violation
+    /// becomes cut links.
     pub fn open(subject: &'static Subject, opened: Counterexample) -> Session {
         let commands = opened.actions().iter().map(|line| format!("act {}", line.json)).collect();
-        let run = Run::boot(subject, &opened);
-        let told = String::new();
-        let mut session = Session {
+        let mut session = Session::boot(subject, opened);
+        session.execute_all(commands);
+
+        let partition = session.hidden_partition();
+        if let Some(Partition { after, sides: [one_side, other_side] }) = &partition {
+            let place = session.done.partition_point(|done| done.steps <= *after);
+            let mut commands = session.commands();
+            for one in one_side {
+                commands.splice(place..place, other_side.iter().map(|other| format!("cut {one} {other}")));
+            }
+            session.start_again(commands);
+        }
+
+        session.file = Some(Rc::new(File { commands: session.commands(), partition }));
+        session
+    }
+
+    fn boot(subject: &'static Subject, opened: Counterexample) -> Session {
+        Session {
+            run: Run::boot(subject, &opened),
             opened,
-            run,
             done: Vec::new(),
-            opening: 0,
+            file: None,
             replaced: Vec::new(),
-            told,
+            told: String::new(),
             differs: None,
             offers_test: true,
-        };
-        session.execute_all(commands);
-        session.opening = session.done.len();
-        session
+        }
+    }
+
+    /// Returns a session of the same cluster and file, before any command.
+    pub(crate) fn anew(&self) -> Session {
+        let file = self.file.clone();
+        Session {
+            file,
+            differs: self.differs.clone(),
+            ..Session::boot(self.run.subject, self.opened.clone())
+        }
+    }
+
+    fn hidden_partition(&mut self) -> Option<Partition> {
+        if self.run.cluster.violation().is_none() || !self.opened.is_without_times() {
+            return None;
+        }
+        self.film()?.with_hidden_faults(self.run.subject.faults).partition().cloned()
+    }
+
+    /// Describes the partition behind the file's violation, while the session is within the file and has it.
+    pub(crate) fn partition_in_force(&self) -> Option<String> {
+        let partition = self.file.as_ref()?.partition.as_ref()?;
+        let is_in_force =
+            !self.run.cuts.is_empty() && self.shared_with_file(&self.commands()) == self.done.len();
+        is_in_force.then(|| partition.in_words())
     }
 
     /// Begins with a new cluster. `set` has settings of the nodes and of Byzantine faults (`liars.*`), as
@@ -97,7 +147,7 @@ impl Session {
         let (config, node) = settings.resolve(subject, seed)?;
         let schedule = Schedule::Timed(Box::new(config));
         let run = Counterexample::without_violation(Counterexample::BY_HAND, nodes, node, schedule);
-        Ok(Session::open(subject, run.with_actions(Vec::new())))
+        Ok(Session::boot(subject, run.with_actions(Vec::new())))
     }
 
     /// Executes commands from the page, one on each line, up to the first that fails. Returns the state, or
@@ -105,11 +155,9 @@ impl Session {
     ///
     /// Beside those of `command.rs`, `undo` takes back the user's last command and the time since, or one
     /// action if the user has given none. `from 17` takes back all that came after that step, and `instead 0`
-    /// delivers the first of the messages that never arrived.
+    /// delivers the first of the messages that never arrived. `file 17` executes the beginning of the file.
     pub fn order(&mut self, lines: &str) -> Answer {
         self.told.clear();
-        // A page opens a link by sending all its commands at once, and an algorithm by starting its clients.
-        let is_opening = self.done.is_empty() && (lines.lines().count() > 1 || lines == "clients on");
 
         let mut done = Ok(());
         for line in lines.lines() {
@@ -117,15 +165,12 @@ impl Session {
                 None if line == "undo" => self.undo(),
                 Some(("from", step)) if let Ok(step) = step.parse() => self.continue_from(step),
                 Some(("instead", number)) if let Ok(number) = number.parse() => self.instead(number),
+                Some(("file", count)) if let Ok(count) = count.parse() => self.execute_file(count),
                 _ => self.execute(line),
             };
             if done.is_err() {
                 break;
             }
-        }
-
-        if is_opening {
-            self.opening = self.done.len();
         }
         done.map_or_else(|why| Answer::refused(400, &why), |()| self.state())
     }
@@ -149,6 +194,43 @@ impl Session {
         self.done.iter().map(|done| done.command.clone()).collect()
     }
 
+    /// Returns the commands that lead a new session to this one, with all that undo can take back.
+    pub(crate) fn history(&self) -> Vec<String> {
+        let mut history = Vec::new();
+        let mut listed = 0;
+        for ReplacedCommands { commands, cause, by } in &self.replaced {
+            history.extend_from_slice(&commands[listed..]);
+            history.push(cause.clone());
+            listed = *by;
+        }
+        history.extend_from_slice(&self.commands()[listed..]);
+
+        if self.file.is_some() {
+            let count = self.shared_with_file(&history);
+            history.splice(..count, [format!("file {count}")]);
+        }
+        history
+    }
+
+    /// Counts the first commands that are those of the file.
+    fn shared_with_file(&self, commands: &[String]) -> usize {
+        let of_file = self.file.iter().flat_map(|file| &file.commands);
+        of_file.zip(commands).take_while(|(one, other)| one == other).count()
+    }
+
+    fn execute_file(&mut self, count: usize) -> Result<(), String> {
+        let file = self.file.clone().ok_or(
+            "this link continues a file: run `synod play FILE`, and put the link's part from # on after its address",
+        )?;
+        match file.commands.get(..count) {
+            Some(commands) if self.done.is_empty() => {
+                self.execute_all(commands.to_vec());
+                Ok(())
+            }
+            _ => Err("this link continues another file, or it is damaged".to_owned()),
+        }
+    }
+
     fn execute(&mut self, text: &str) -> Result<(), String> {
         let command = Command::parse(text, self.run.nodes)?;
         let notable = self.run.notable();
@@ -161,15 +243,11 @@ impl Session {
 
         // Some checkers need each value to be written once. A request that breaks this is the user's mistake,
         // and not the algorithm's.
-        if let Some(unfit) = self.run.cluster.violation()
-            && is_request
-            && unfit.property == NO_HISTORY
-        {
+        if is_request && self.run.cluster.violation().is_some_and(|unfit| unfit.property == NO_HISTORY) {
             self.start_again(self.commands());
-            return Err(format!(
-                "write another value, because this request cannot be checked: {}",
-                unfit.message()
-            ));
+            return Err(
+                "the checker needs each value to be written only once: write another value".to_owned()
+            );
         }
 
         if text == "step" && self.run.notable() == notable {
@@ -185,9 +263,12 @@ impl Session {
         // Consecutive `until` commands are merged, so the list does not depend on how often the page advances
         // the clock.
         let now = format!("until {}", self.run.clock.now);
-        match self.done.last_mut().filter(|last| is_waiting(&last.command) && is_waiting(text)) {
-            Some(last) => last.command = now,
-            None => self.done.push(ExecutedCommand {
+        let follows_replacement = self.replaced.last().is_some_and(|replaced| replaced.by == self.done.len());
+        match self.done.last_mut() {
+            Some(last) if is_waiting(&last.command) && is_waiting(text) && !follows_replacement => {
+                last.command = now;
+            }
+            _ => self.done.push(ExecutedCommand {
                 command: if is_waiting(text) { now } else { text.to_owned() },
                 events,
                 steps,
@@ -211,11 +292,10 @@ impl Session {
 
     /// Starts again with other commands, and keeps the former ones for `undo`. Returns the indexes of those
     /// that could not happen.
-    fn replace(&mut self, commands: Vec<String>) -> Vec<usize> {
+    fn replace(&mut self, cause: String, commands: Vec<String>) -> Vec<usize> {
         let former = self.commands();
         let skipped = self.start_again(commands);
-        self.replaced.push(ReplacedCommands { commands: former, opening: self.opening, by: self.done.len() });
-        self.opening = self.opening.min(self.done.len());
+        self.replaced.push(ReplacedCommands { commands: former, cause, by: self.done.len() });
         skipped
     }
 
@@ -224,22 +304,27 @@ impl Session {
     }
 
     fn undo(&mut self) -> Result<(), String> {
-        let last = self.done.iter().rposition(|done| !is_waiting(&done.command));
+        let last = self.last_of_user();
         // If the user has given no command since the last `from` or `instead`, that replacement is what is
         // taken back.
         let replaced = self.replaced.pop_if(|replaced| last.is_none_or(|last| last < replaced.by));
-        let (commands, opening) = match (replaced, last) {
-            (Some(ReplacedCommands { commands, opening, .. }), _) => (commands, opening),
-            (None, Some(last)) if last >= self.opening => (self.commands()[..last].to_vec(), self.opening),
-            (None, _) => {
-                let commands = self.without_last_action().ok_or("there is nothing to undo")?;
-                let opening = commands.len();
-                (commands, opening)
-            }
+        let commands = match (replaced, last) {
+            (Some(replaced), _) => replaced.commands,
+            (None, Some(last)) => self.commands()[..last].to_vec(),
+            (None, None) => self.without_last_action().ok_or("there is nothing to undo")?,
         };
-        self.opening = opening;
         self.start_again(commands);
         Ok(())
+    }
+
+    /// Returns the index of the user's last command. Only the commands decide that, so a link has the same undo
+    /// as the page that wrote it. The user has merely watched a file, the clock, and clients that ran from the
+    /// start.
+    fn last_of_user(&self) -> Option<usize> {
+        let commands = self.commands();
+        let watched = self.shared_with_file(&commands).max(usize::from(*commands.first()? == "clients on"));
+        let is_of_user = |command: &str| !is_waiting(command) && !command.starts_with("next ");
+        (watched..commands.len()).rfind(|index| is_of_user(&commands[*index]))
     }
 
     /// Returns the commands without the last action, if there is one. A command that ran the clock becomes
@@ -274,7 +359,7 @@ impl Session {
         {
             *last = format!("next {}", needed.min(events.len()));
         }
-        self.replace(commands);
+        self.replace(format!("from {step}"), commands);
         Ok(())
     }
 
@@ -288,7 +373,7 @@ impl Session {
         // it.
         commands.splice(after..after + usize::from(was_lost), [format!("act {action}")]);
         commands.extend(self.run.cuts.iter().map(|(one, other)| format!("cut {one} {other}")));
-        let could_arrive = !self.replace(commands).contains(&after);
+        let could_arrive = !self.replace(format!("instead {number}"), commands).contains(&after);
         self.told = match self.run.cluster.shown_violation() {
             _ if !could_arrive => format!("{text} cannot arrive then: its receiver is down"),
             Some(now) if now.property == property => {

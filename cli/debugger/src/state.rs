@@ -1,9 +1,8 @@
 //! Answers the page's requests for a session's state, its timeline and its exports.
 use serde_json::{Value as Json, json};
 use synod_film::Film;
-use synod_lab_core::stage::{in_words, settings, typed_request};
-use synod_protocol::{ClientId, NodeId, Place};
-use synod_simulator::Fault;
+use synod_lab_core::stage::{in_words, settings};
+use synod_protocol::Place;
 
 use crate::{
     Answer, Session,
@@ -23,9 +22,7 @@ impl Session {
     pub fn get(&mut self, path: &str) -> Answer {
         let subject = self.run.subject;
         match path {
-            "" => Answer::of(HTML, crate::page(self.offers_test)),
             "state" => self.state(),
-            "alive" => Answer::of(TEXT, "yes"),
             "film" => {
                 let mut page = Vec::new();
                 match self.film().map(|film| film.write(&mut page)) {
@@ -42,8 +39,10 @@ impl Session {
     }
 
     pub fn film(&mut self) -> Option<Film> {
-        let Run { film_builder, cluster, cut_off, .. } = &mut self.run;
+        let Run { subject, film_builder, cluster, cut_off, dropped_at_cuts, faults, .. } = &mut self.run;
         let film = film_builder.so_far()?.with_verdicts(&cluster.verdicts());
+        let film =
+            film.dropping_at_cuts(dropped_at_cuts).with_faults(faults.clone()).tolerating(subject.faults);
         let film = cluster.shown_violation().into_iter().fold(film, Film::violated);
         Some(cut_off.iter().fold(film, |film, (after, nodes)| film.cut_off_after(*after, nodes)))
     }
@@ -65,7 +64,7 @@ impl Session {
             "nodes": self.run.nodes,
             "seed": clock.seed,
             "settings": settings::changed(subject, &self.opened),
-            "commands": self.done.iter().map(|done| &done.command).collect::<Vec<_>>(),
+            "commands": self.history(),
             "command_step": self.done.iter().rfind(|done| !is_waiting(&done.command)).map(|done| done.steps),
             "actions": actions.len(),
             "last_action": actions.last().map(|line| in_words(subject, line)),
@@ -83,11 +82,12 @@ impl Session {
             "missing": self.missing(),
             "held": verdicts.holding(),
             "not_checked": verdicts.not_checked(),
-            "beyond": self.beyond_the_model(),
+            "beyond": self.beyond_the_model(&film),
+            "partition": self.partition_in_force(),
             "differs": self.differs,
             "told": self.told,
             "can_undo": self.can_undo(),
-            "examples": typed_request(subject, ClientId(1), NodeId(1), "").err(),
+            "examples": self.run.examples(),
         });
 
         let parts =
@@ -98,19 +98,12 @@ impl Session {
 
     /// Names the faults of this session that the algorithm does not claim to tolerate. A violation after them
     /// need not be a bug.
-    fn beyond_the_model(&self) -> Vec<String> {
-        let Run { subject, faults, crashed, .. } = &self.run;
-        let classes =
-            faults.iter().filter(|fault| !subject.faults.contains(fault)).map(|fault| match fault {
-                Fault::Crash => "crashes",
-                Fault::Loss => "lost messages",
-                Fault::Duplication => "duplicated messages",
-                _ => "timers that fire before messages arrive",
-            });
+    fn beyond_the_model(&self, film: &Film) -> Vec<String> {
+        let Run { subject, crashed, .. } = &self.run;
         // These are the nodes that the algorithm assumes never to crash, such as the master of a chain.
         let spared = (subject.fault_tolerance)(&Default::default(), self.opened.nodes).spared;
         let nodes = crashed.intersection(&spared).map(|node| format!("a crash of {node}"));
-        classes.map(str::to_owned).chain(nodes).collect()
+        film.beyond().iter().cloned().chain(nodes).collect()
     }
 }
 

@@ -51,6 +51,8 @@ pub struct Lesson {
     pub set: Vec<String>,
     /// The bug that is planted in the algorithm's code.
     pub mutant: Option<String>,
+    /// The week that the page links to, if the name does not begin with it.
+    pub chapter: Option<u32>,
     /// This replaces `about` if the student runs the code without the bug.
     pub correct: Option<Text>,
     /// The files that an experiment at the command line needs, by their names.

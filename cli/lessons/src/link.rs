@@ -7,7 +7,7 @@ const PARTS: [&str; 10] = ["algorithm", "nodes", "seed", "lesson", "guide", "at"
 
 /// The fragment of a link, without its `#`.
 #[derive(Debug)]
-pub struct Link<'a>(&'a str);
+pub struct Link<'a>(pub(crate) &'a str);
 
 impl<'a> Link<'a> {
     /// Takes a whole link, or its fragment with or without the `#`. Returns `None` for any other text.
@@ -19,6 +19,12 @@ impl<'a> Link<'a> {
 
     /// Returns the fragment with its `#`, as one word.
     pub(crate) fn fragment(&self) -> Result<String, String> {
+        if self.0.rsplit_once('%').is_some_and(|(_, escape)| escape.len() < 2) {
+            return Err("it ends within an escape, so it was cut short; copy all of it".to_owned());
+        }
+        if self.word("do").is_some_and(|first| first.starts_with("file ")) {
+            return Err("it continues a file; name that file, and put the link's part from # on after the printed address".to_owned());
+        }
         match self.parts().find(|(name, _)| !PARTS.contains(name)) {
             Some((name, _)) => Err(format!("it has “{name}”, and can have {}", PARTS.join(", "))),
             None => Ok(format!("#{}", self.0.replace(char::is_whitespace, "+"))),

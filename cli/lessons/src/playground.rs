@@ -1,25 +1,19 @@
 //! Answers the playground's page with native code.
 //!
-//! The page gets a catalog of algorithms and lessons. Each browser tab makes up an id, and has its session
-//! below `tabs/ID/`.
+//! The page gets a catalog of algorithms and lessons, and each browser tab a session of its own.
 use std::{
-    collections::VecDeque,
-    fs,
+    fs, mem,
     path::{Path, PathBuf},
 };
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value as Json, json};
-use synod_cli_debugger::{Answer, Session};
+use synod_cli_debugger::{Answer, Session, Tabs};
 use synod_lab_core::Entry;
 
 use crate::{FOLDER, Lesson, Link, RECORDINGS, names_in};
 
-/// The session that was used least recently makes room for one more. Its page opens it again when it needs
-/// it.
-const MAX_TABS: usize = 16;
-
-const NOT_IN_NAMES: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+const NOT_IN_VALUES: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'=');
 
 pub struct Playground {
     entries: &'static [Entry],
@@ -27,17 +21,14 @@ pub struct Playground {
     root: Option<PathBuf>,
     /// A lesson file of the user's.
     own: Option<PathBuf>,
-    /// The sessions of the tabs by their ids, with the most recently used one last.
-    tabs: VecDeque<(String, Session)>,
-    /// The session that the page shows if its address has no fragment.
-    pub session: Option<Session>,
+    pub tabs: Tabs,
     /// Whether the manual is served in the folder above the page.
     pub has_manual: bool,
 }
 
 impl Playground {
     pub fn new(entries: &'static [Entry], root: Option<PathBuf>) -> Playground {
-        Playground { entries, root, own: None, tabs: VecDeque::new(), session: None, has_manual: false }
+        Playground { entries, root, own: None, tabs: Tabs::default(), has_manual: false }
     }
 
     /// Offers a lesson file, and returns the fragment of the address that opens it.
@@ -51,7 +42,26 @@ impl Playground {
             return Err(format!("{}: a `mutant` needs a recording in {RECORDINGS}", file.display()));
         }
         self.own = Some(file.to_owned());
-        Ok(format!("#lesson={}", utf8_percent_encode(&lesson.name, NOT_IN_NAMES)))
+        Ok(format!("#lesson={}", utf8_percent_encode(&lesson.name, NOT_IN_VALUES)))
+    }
+
+    /// Returns the fragment of the address that opens a new cluster, paused before its first step.
+    ///
+    /// # Errors
+    /// The cluster cannot start.
+    pub fn new_cluster(
+        &self,
+        algorithm: &str,
+        nodes: u32,
+        seed: u64,
+        set: &[String],
+    ) -> Result<String, String> {
+        let encoded = |text: &str| utf8_percent_encode(text, NOT_IN_VALUES).to_string();
+        let mut fragment = format!("algorithm={}&nodes={nodes}&seed={seed}", encoded(algorithm));
+        if !set.is_empty() {
+            fragment += &format!("&set={}", Vec::from_iter(set.iter().map(|it| encoded(it))).join(","));
+        }
+        self.accept(&Link(&format!("{fragment}&do=until+0")))
     }
 
     /// Returns the fragment of the address that opens a link.
@@ -81,41 +91,14 @@ impl Playground {
 
     /// Answers a request for a path below the page. Only a POST has a body.
     pub fn answer(&mut self, path: &str, body: Option<&str>) -> Answer {
-        if let Some((id, path)) = path.strip_prefix("tabs/").and_then(|rest| rest.split_once('/')) {
-            return self.answer_tab(id, path, body);
-        }
         if let Some(bytes) = path.strip_prefix("recordings/").and_then(|name| self.recording(name)) {
             return Answer::of("application/gzip", bytes);
         }
-        match (path, body) {
-            ("", None) => synod_cli_debugger::page_with(&self.catalog()),
-            ("alive", None) => Answer::of("text/plain; charset=utf-8", "yes"),
-            _ => match &mut self.session {
-                Some(session) => session.answer(path, body),
-                None => Answer::refused(404, "there is no such page"),
-            },
-        }
-    }
 
-    fn answer_tab(&mut self, id: &str, path: &str, body: Option<&str>) -> Answer {
-        let place = self.tabs.iter().position(|(it, _)| it == id);
-        if let ("open", Some(setup)) = (path, body) {
-            let mut session = match self.open(setup) {
-                Ok(session) => session,
-                Err(why) => return Answer::refused(400, &why),
-            };
-            if let Some(place) = place.or((self.tabs.len() >= MAX_TABS).then_some(0)) {
-                self.tabs.remove(place);
-            }
-            let state = session.get("state");
-            self.tabs.push_back((id.to_owned(), session));
-            return state;
-        }
-        let Some((id, mut session)) = place.and_then(|place| self.tabs.remove(place)) else {
-            return Answer::refused(410, "this tab has no session; reload the page");
-        };
-        let answer = session.answer(path, body);
-        self.tabs.push_back((id, session));
+        // The tabs call back into the playground.
+        let mut tabs = mem::take(&mut self.tabs);
+        let answer = tabs.answer(path, body, &|| self.catalog(), &|setup| self.open(setup));
+        self.tabs = tabs;
         answer
     }
 
@@ -153,7 +136,6 @@ impl Playground {
             "algorithm": self.algorithms(),
             "lesson": lessons.collect::<Vec<_>>(),
             "manual": self.has_manual.then(|| json!({ "extension": "md", "chapters": chapters })),
-            "has_session": self.session.is_some(),
         })
     }
 

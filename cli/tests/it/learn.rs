@@ -172,6 +172,8 @@ fn a_wrong_lesson_or_link_is_refused_with_its_place() {
         "play playground.md#lesson=none",
         "play algorithm=raft&node=3",
         "play #nodes=400",
+        "play #do=ask+n1+x%3",
+        "play #do=file+8",
         "play #nodes=3 --seed 2",
     ];
     assert_snapshot!(usage_errors(&dir, &lines), @r#"
@@ -394,6 +396,14 @@ fn a_student_is_served_no_answer_and_no_source() {
     ] {
         has_all(&site.ask(path, ""), &[" 403 ", "synod learn --answers"]);
     }
+
+    let found = site.ask("search?q=split+%22Vote%22", "");
+    has_all(&found, &["href=\"docs/course/10-raft-elections.md#", "<mark>vote"]);
+    assert!(!found.contains("answers.md"));
+    has(&site.ask("search?q=%3Cb%3Ezz", ""), "Search: &lt;b&gt;zz</h1><p>No section");
+
+    let restarted = Served { token: "0".repeat(32), ..site };
+    has_all(&restarted.ask("docs/course/README.md", ""), &[" 403 ", "bookmark", "an earlier start"]);
 }
 
 #[test]
@@ -408,8 +418,7 @@ fn each_tab_has_a_session_and_the_least_recently_used_one_makes_room() {
     has(&served.ask("tabs/0/do", "crash n2"), "\"commands\":[\"crash n2\"]");
     has(&served.ask("tabs/1/state", ""), " 410 ");
     has(&served.ask("tabs/2/state", ""), "\"commands\":[]");
-    has_all(&served.ask("replay.jsonl", ""), &["\"craq\"", "\"seed\":7"]);
-    has(&served.ask("replay.jsonl", "").to_lowercase(), "eventual");
+    assert_eq!(served.page, "#algorithm=craq&nodes=4&seed=7&set=node.reads=eventual&do=until+0");
 }
 
 #[test]

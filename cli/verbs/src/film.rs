@@ -62,7 +62,7 @@ pub(crate) fn of_run(
     (entry.record)(config, node, &header, wanted).map_err(Failure::internal)?;
     let film = film_builder.film().map_err(Failure::internal)?;
     let film = film.with_origin(replayable(config, node).recording(&entry.subject));
-    Ok(with_run_results(film, run))
+    Ok(with_run_results(film, &entry.subject, run))
 }
 
 /// Describes a run so that `synod play` can make it again.
@@ -100,10 +100,10 @@ fn with_verdict(film: Film, trace: impl BufRead) -> Film {
         let replayable = replayable(&config, &header.node_config);
         let is_the_same = film.last_step().map(|step| step + 1) == Some(run.counts.steps)
             && begins_alike(&entry.subject, &replayable, trace);
-        is_the_same.then(|| (replayable.recording(&entry.subject), run))
+        is_the_same.then(|| (&entry.subject, replayable.recording(&entry.subject), run))
     });
     match run {
-        Some((origin, run)) => with_run_results(film.with_origin(origin), &run),
+        Some((subject, origin, run)) => with_run_results(film.with_origin(origin), subject, &run),
         None => film,
     }
 }
@@ -176,8 +176,8 @@ pub(crate) fn save_picture(picture: &Path, text: &str, mode: u32) -> Result<(), 
 }
 
 /// Adds the data that needs the whole run: its counts for each second, and its verdict.
-fn with_run_results(film: Film, run: &Run) -> Film {
-    let mut film = film.with_verdicts(&run.verdicts);
+fn with_run_results(film: Film, subject: &Subject, run: &Run) -> Film {
+    let mut film = film.with_verdicts(&run.verdicts).tolerating(subject.faults);
     let series = run.story.series();
     if series.has_chart() {
         film = film.with_chart(series.svg("counts for each second"), series.is_of_load());

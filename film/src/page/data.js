@@ -53,7 +53,7 @@ export function understand([head, names, values, views, stepRows, packetRows, sl
   film.lives = lives(film);
   film.calls = calls(film);
   film.clients = clientRows(film);
-  film.faults = [...faults(film), ...film.cuts.map((it) => cutByHand(film, it))];
+  film.faults = [...faults(film), ...film.cuts.map((it) => cutByHand(film, it)), ...film.partition ? [inferredCut(film)] : []];
   film.looks = new Map(head.looks);
   film.snapshots = head.snapshots.map(([name, states, messages, last]) => ({ name, states, messages, last, first: Math.min(...states.map(([, step]) => step)) }));
   // The steps that handle a message which a snapshot keeps.
@@ -219,6 +219,13 @@ function cutByHand({ steps }, [start, end, nodes]) {
   const text = `${nodes.map((node) => `n${node}`).join(' ')} cut off`;
   const sidesOfCut = new Map(nodes.map((node) => [node - 1, 'cut off']));
   return { start: Math.max(0, start), end: end ?? steps.count - 1, isOpen: end === null, text, isCut: true, isolates: true, sides: sidesOfCut };
+}
+
+// The partition of a counterexample lasts to its end.
+function inferredCut({ steps, nodes, partition: [start, side, text] }) {
+  const labelOf = (lane) => (side.includes(lane + 1) ? 'side B' : 'side A');
+  const sidesOfCut = new Map(side.length === 1 ? [[side[0] - 1, 'cut off']] : Array.from({ length: nodes }, (_, lane) => [lane, labelOf(lane)]));
+  return { start: Math.max(0, start), end: steps.count - 1, isOpen: true, text, isCut: true, isolates: side.length === 1, sides: sidesOfCut };
 }
 
 // Returns a label for each node that a cut affects. Nodes on the same side have the same label.

@@ -14,9 +14,8 @@ export function stageAround() {
 // A caption stays until the next one comes, in a quieter colour.
 export function showCaption(target, film, step) {
   const caption = film.captions[captionAt(film, step)];
-  target.textContent = target.title = caption ? captionText(film, caption) : '';
+  target.textContent = caption ? captionText(film, caption) : '';
   target.className = caption && caption[0] < step ? 'earlier' : '';
-  target.classList.toggle('long', target.scrollWidth > target.clientWidth);
 }
 
 // A film has no program behind it, so it shows the command that opens the debugger. The command reads the run from this very file.

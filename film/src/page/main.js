@@ -8,11 +8,13 @@ import { offerStage, showCaption, stageAround } from './lecture.js';
 import { theme } from './marks.js';
 import { Moments } from './moment.js';
 import { drawOverview } from './overview.js';
-import { showDetails, showLights, showTranscript } from './panel.js';
+import { paced } from './pace.js';
+import { showDetails, showTranscript, showVerdict } from './panel.js';
 import { Picture } from './picture.js';
 import { Rows } from './rows.js';
 import { Scale } from './scale.js';
-import { events, headline, judged, plural, sentence, spaced } from './words.js';
+import { Search } from './search.js';
+import { caveat, events, headline, plural, sentence, spaced } from './words.js';
 
 const $ = (id) => document.getElementById(id);
 const STEP_MS = 450, CAPTION_MS = 1500, MOST_DRAWN_NODES = 36;
@@ -21,16 +23,15 @@ const film = understand(await unpack($('data').textContent));
 const { steps, packets, telling } = film;
 const scale = new Scale(film);
 const picture = new Picture(film, scale, $('picture'));
-const holdings = new Rows(film, $('rows'));
+const holdings = new Rows(film, $('rows'), true);
+const search = new Search(film, holdings);
 // Specs and Maelstrom programs may have the name of an algorithm, and not its states.
 const hasIdea = IDEAS.has(film.algorithm) && !film.spec && !film.node_count && film.nodes <= MOST_DRAWN_NODES && steps.count > 0;
 const moments = hasIdea ? new Moments(film, holdings) : null, cluster = new ClusterView($('cluster'));
 const chosen = { step: Math.min(film.opens, steps.count - 1), packet: -1 };
 const markChart = offerChart($('over-time'), goToTime);
 const filters = [];
-let colors = theme(), playing = null, addressing = null, isDue = false;
-// Whether the focus came by a click. Then the control has done its work, and the keys are the film's again.
-let isClicked = false;
+let colors = theme(), playing = null, isDue = false;
 
 const rankOf = (step) => lowerBound(telling.length, (place) => telling[place], step);
 
@@ -43,7 +44,7 @@ function draw() {
     if (!steps.count) return;
     if (hasIdea && $('idea').open) cluster.show(moments.at(chosen.step), colors);
     holdings.show(chosen.step, colors);
-    // The strip first: where it ends, the picture begins, which takes the rest of the window.
+    // The strip comes first, because the picture takes the rest of the window.
     drawOverview($('overview'), film, scale, colors, chosen);
     picture.draw(colors, chosen);
   });
@@ -54,10 +55,9 @@ function show() {
   showDetails($('details'), film, chosen, choosePacket);
   $('now').textContent = chosen.packet < 0 ? sentence(film, chosen.step) : '';
   showTranscript($('transcript'), film, chosen.step);
-  showLights($('lights'), film, chosen);
   showCaption($('caption'), film, chosen.step);
   markChart(steps.at[chosen.step]);
-  $('command').replaceChildren();
+  $('found').replaceChildren();
   $('slider').value = (scale.places[chosen.step] - scale.first) / (scale.last - scale.first) * 10000;
   $('slider').setAttribute('aria-valuetext', `step ${steps.number[chosen.step]}: ${headline(film, chosen.step)}`);
   draw();
@@ -68,17 +68,16 @@ function go(step, isLinked = false) {
   chosen.step = Math.max(0, Math.min(steps.count - 1, step));
   chosen.packet = -1;
   scale.follow(chosen.step);
-  if (!isLinked) address();
+  if (!isLinked) keepAddress();
   show();
 }
 
-// The address leads here, without an entry in the history for each key. Browsers refuse to change it many times a second.
-function address() {
-  clearTimeout(addressing);
+// The address leads to the chosen step, without an entry in the history for each key.
+function writeStep() {
   // The debugger's frame has no address of its own.
-  if (stageAround()) return;
-  addressing = setTimeout(() => history.replaceState(null, '', `#step=${steps.number[chosen.step]}`), 200);
+  if (!stageAround()) history.replaceState(null, '', `#step=${steps.number[chosen.step]}`);
 }
+const keepAddress = paced(writeStep);
 
 function choosePacket(packet) {
   chosen.packet = packet;
@@ -131,18 +130,32 @@ function play() {
   clearInterval(playing);
   const [next, pause] = film.lecture ? [toCaption, CAPTION_MS] : [move, STEP_MS];
   playing = playing ? null : setInterval(() => { if (!next(1)) play(); }, pause);
-  $('play').textContent = playing ? '■ stop' : '▶ play';
+  $('play').textContent = playing ? 'stop' : 'play';
 }
 
 function find(by) {
-  const wanted = $('find').value.trim().toLowerCase();
-  $('found').textContent = '';
-  if (!wanted) return;
+  const wanted = $('find').value.trim().replace(/\s+/g, ' ').toLowerCase();
+  if (!wanted || !steps.count) return;
+
   const second = film.timeless ? null : /^(\d+(\.\d+)?) ?s$/.exec(wanted)?.[1];
-  if (second) return goToTime(Number(second) * 1e9);
-  const isNumber = /^#?\d+$/.test(wanted) && stepOf(Number(wanted.replace('#', '')));
-  if (isNumber >= 0 && isNumber !== false && wanted.startsWith('#')) go(isNumber);
-  else seek((step) => sentence(film, step).toLowerCase().includes(wanted) || said(step).includes(wanted), by);
+  const number = /^(?:#|step )(\d+)$/.exec(wanted)?.[1];
+  // A time that the page shows is rounded down, so its whole millisecond counts.
+  if (second) goToTime(Math.round(second * 1e9) + 999999);
+  else if (number) goToNumber(Number(number));
+  else findWords(wanted, by);
+}
+
+// The search goes once around the run, and ends at the chosen step.
+function findWords(wanted, by) {
+  const here = rankOf(chosen.step), count = telling.length;
+  for (let distance = 1; distance <= count; distance++) {
+    const rank = here + by * distance, step = telling[(rank + count) % count];
+    if (!search.has(step, wanted)) continue;
+    go(step);
+    if (rank < 0 || rank >= count) $('found').textContent = `the search went on from the ${by > 0 ? 'start' : 'end'}`;
+    return;
+  }
+  $('found').textContent = 'no step has these words';
 }
 
 // What one sees at a time is what the last step before it left.
@@ -152,21 +165,17 @@ function goToTime(at) {
   go(telling[Math.max(0, rank)]);
 }
 
-const said = (step) => {
-  const packet = steps.packet[step];
-  return packet < 0 || packets.value[packet] < 0 ? '' : JSON.stringify(film.values[packets.value[packet]]).toLowerCase();
-};
-
-function stepOf(number) {
+function goToNumber(number, isLinked = false) {
   const step = lowerBound(steps.count, (place) => steps.number[place], number);
-  return steps.number[step] === number ? step : -1;
+  if (steps.number[step] === number) go(step, isLinked);
+  else $('found').textContent = `step ${number} is not in this timeline`;
 }
 
-function fromAddress() {
+// An address without a step is the one with which the page was opened.
+function followAddress() {
   const number = /^#step=(\d+)$/.exec(location.hash)?.[1];
-  const step = number === undefined ? -1 : stepOf(Number(number));
-  if (number !== undefined && step < 0) $('found').textContent = `step ${number} is not in this timeline`;
-  return step;
+  if (number === undefined) go(film.opens, true);
+  else goToNumber(Number(number), true);
 }
 
 function zoom(factor, around) {
@@ -205,41 +214,46 @@ function offerFilters() {
   film.lanes.slice(0, 40).forEach((name, lane) => offer(`step of ${name}`, (step) => concerns(film, step, lane)));
 }
 
+function toggleMore() {
+  $('more').hidden = !$('more').hidden;
+  $('show-more').ariaExpanded = !$('more').hidden;
+}
+
+function focusFind() {
+  if (!$('find').checkVisibility()) toggleMore();
+  $('find').focus();
+  $('find').select();
+}
+
 const such = (by) => seek(filters[$('filter').value], by);
 const sameLane = (by) => seek((step) => concerns(film, step, steps.lane[chosen.step]), by);
 
 const KEYS = {
-  ArrowLeft: () => move(-1), ArrowRight: () => move(1), ArrowUp: () => sameLane(-1), ArrowDown: () => sameLane(1),
+  ArrowLeft: () => move(-1), ArrowRight: () => move(1), c: () => toCaption(1), C: () => toCaption(-1),
   n: () => such(1), p: () => such(-1), m: () => message(1), M: () => message(-1), a: () => nextMessage(1), A: () => nextMessage(-1),
   '+': () => zoom(0.7), '=': () => zoom(0.7), '-': () => zoom(1.4), 0: () => { scale.show(scale.first, scale.last); draw(); },
-  ' ': play, o: () => { scale.open(film.opens); go(film.opens); }, t: toggleTime, '/': () => $('find').focus(),
-  c: () => toCaption(1), C: () => toCaption(-1), PageDown: () => toCaption(1), PageUp: () => toCaption(-1),
-  Home: () => go(telling[0]), End: () => go(telling.at(-1)), Escape: () => go(chosen.step),
+  o: () => { scale.open(film.opens); go(film.opens); }, t: toggleTime, '/': focusFind, Escape: () => go(chosen.step),
+  ...film.lecture && { PageDown: () => toCaption(1), PageUp: () => toCaption(-1) },
 };
 
-// Whether a list, a box or a button that was reached with Tab needs this key for itself.
-function isOfControl({ target: on, key }) {
-  if (on.tagName === 'SELECT') return /^(Arrow|Home|End|Page| )/.test(key);
-  if (on.id === 'transcript') return /^(Arrow(Up|Down)|Home|End|Page)/.test(key);
-  return key === ' ' && (/^(BUTTON|SUMMARY|A)$/.test(on.tagName) || on.type === 'checkbox');
-}
+// These keys scroll the page, unless the lanes have the focus.
+const KEYS_OF_LANES = { ArrowUp: () => sameLane(-1), ArrowDown: () => sameLane(1), Home: () => go(telling[0]), End: () => go(telling.at(-1)), ' ': play };
 
 function onKey(event) {
-  if (event.key === 'Tab') isClicked = false;
-  if (event.ctrlKey || event.metaKey || event.altKey) return;
-  const on = event.target;
-  if (on === $('find')) {
-    if (event.key === 'Enter') find(event.shiftKey ? -1 : 1);
-    if (event.key === 'Escape') $('picture').focus({ preventScroll: true });
+  const { target, key } = event;
+  if (event.ctrlKey || event.metaKey || event.altKey || !steps.count) return;
+  if (target === $('find')) {
+    if (key === 'Enter') find(event.shiftKey ? -1 : 1);
+    if (key === 'Escape') $('picture').focus({ preventScroll: true });
     return;
   }
-  if (!isClicked && isOfControl(event)) return;
+  if (target === $('filter') && key.length > 1) return;
   if (stageAround()?.takesKey(event)) return;
-  const node = Number(event.key);
-  const act = KEYS[event.key] ?? (node >= 1 && node <= film.nodes ? () => toLane(node - 1, chosen.step) : null);
+
+  let act = target === $('picture') ? KEYS_OF_LANES[key] ?? KEYS[key] : KEYS[key];
+  if (key >= 1 && key <= film.nodes) act = () => toLane(key - 1, chosen.step);
   if (!act) return;
   event.preventDefault();
-  $('found').textContent = '';
   act();
 }
 
@@ -251,14 +265,11 @@ function toLane(lane, until) {
   go(isThere(telling[rank]) ? telling[rank] : telling.find(isThere) ?? chosen.step);
 }
 
-function listen() {
-  addEventListener('keydown', onKey);
-  addEventListener('pointerdown', () => { isClicked = true; }, { capture: true });
-  // The stage hands on the keys that it does not know.
-  globalThis.synodFilm = { onKey };
+function listenToControls() {
   $('next-caption').onclick = () => toCaption(1);
-  $('continue').onclick = () => offerStage($('command'), steps.number[chosen.step]);
+  $('continue').onclick = () => offerStage($('found'), steps.number[chosen.step]);
   $('idea').ontoggle = $('holds').ontoggle = $('over-time').ontoggle = draw;
+  $('show-more').onclick = toggleMore;
   $('back').onclick = () => move(-1);
   $('on').onclick = () => move(1);
   $('play').onclick = play;
@@ -273,6 +284,9 @@ function listen() {
     const place = scale.first + $('slider').value / 10000 * (scale.last - scale.first);
     go(telling[Math.min(telling.length - 1, rankOf(scale.stepFrom(place)))]);
   };
+}
+
+function listenToPicture() {
   const canvas = $('picture');
   let grip = null;
   canvas.onpointerdown = (event) => {
@@ -288,11 +302,17 @@ function listen() {
     draw();
   };
   canvas.onpointerup = (event) => {
-    const hit = grip && !grip.isMoved ? picture.find(event.offsetX, event.offsetY) : null;
+    const hit = grip && !grip.isMoved ? picture.find(event.offsetX, event.offsetY, event.pointerType === 'touch' ? 12 : 5) : null;
     grip = null;
-    if (hit?.packet !== undefined) choosePacket(hit.packet);
-    else if (hit) toLane(hit.lane, Math.min(steps.count - 1, scale.stepFrom(hit.place)));
+    if (!hit) return;
+    if (hit.packet !== undefined) choosePacket(hit.packet);
+    else toLane(hit.lane, Math.min(steps.count - 1, scale.stepFrom(hit.place)));
+    // On a phone, the details stand below the lanes, and may be out of sight.
+    const summary = $('details').children[1];
+    if (summary.getBoundingClientRect().bottom > innerHeight) summary.scrollIntoView({ block: 'nearest', behavior: 'smooth' });
   };
+  // A finger that scrolls the page cancels its press.
+  canvas.onpointercancel = () => { grip = null; };
   canvas.addEventListener('wheel', (event) => {
     // Without a key the wheel scrolls the page, as everywhere.
     if (!event.ctrlKey && !event.shiftKey) return;
@@ -302,41 +322,51 @@ function listen() {
     scale.show(scale.from + by, scale.to + by);
     return draw();
   }, { passive: false });
-  const followAddress = () => { const step = fromAddress(); if (step >= 0) go(step, true); };
+}
+
+function listenToPage() {
+  addEventListener('keydown', onKey);
+  // The stage hands on the keys that it does not know.
+  globalThis.synodFilm = { onKey };
   addEventListener('hashchange', followAddress);
-  // The address lags behind the chosen step, so a link may lead to the address that the page still has.
-  addEventListener('click', ({ target }) => { if (target.closest?.('a')?.hash === location.hash) followAddress(); });
+  // Back must return to the step that a link leaves, even if the address lags behind.
+  addEventListener('click', ({ target }) => { if (target.closest?.('a')) writeStep(); });
   addEventListener('resize', draw);
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => { colors = theme(); draw(); });
 }
 
 function introduce() {
-  // The stage, which shows the film within its page, says the same above it.
-  document.querySelector('header').hidden = globalThis.parent !== globalThis;
   const size = film.spec ? plural(telling.length, 'state') : `${plural(film.node_count ?? film.nodes, 'node')}, ${plural(film.of, 'step')}`;
   // What the model checker found has no times and no seed.
   const hasSeed = !film.spec && !(film.timeless && film.seed === 0);
   document.title = $('title').textContent = `${film.algorithm}${hasSeed ? `, seed ${film.seed}` : ''}: ${size}`;
-  if (film.violation) {
-    $('verdict').textContent = `✗ ${film.violation.property}: ${judged(film.violation.story)}`;
-    $('verdict').className = 'bad';
-  }
+  showVerdict($('verdict'), $('lights'), film);
+  if (film.violation) $('caveat').textContent = caveat(film.algorithm, film.beyond);
+
   const part = film.shown < film.of
     ? ` The run is too long for a page: this one has ${plural(film.shown, 'step')}, from number ${steps.number[0]} to ${steps.number[steps.count - 1]}.`
     : '';
   const missing = film.left_out ? ` ${film.left_out.replaceAll('`', '')}.` : '';
-  $('about').textContent = steps.count ? `The timeline opens at ${film.why}.${part}${missing}` : 'Nothing happens in this run.';
-  $('true-time').parentElement.hidden = film.timeless;
+  $('about').textContent = steps.count ? `The timeline opens at ${film.why}.` : 'Nothing happens in this run.';
+  $('left-out').textContent = `${part}${missing}`;
+}
+
+// Hides the controls and sections for which this run has nothing.
+function arrange() {
+  const isOnStage = stageAround() !== null;
   document.body.classList.toggle('lecture', film.lecture);
-  document.body.classList.toggle('on-stage', stageAround() !== null);
-  $('continue').hidden = !steps.count || !($('origin') || stageAround());
+  document.body.classList.toggle('on-stage', isOnStage);
+  $('true-time').parentElement.hidden = film.timeless;
+  $('continue').hidden = !steps.count || !($('origin') || isOnStage);
   $('next-caption').hidden = !film.captions.length;
-  $('caption').hidden = !film.captions.length && !stageAround();
+  $('caption').hidden = !film.captions.length && !isOnStage;
   $('holds').hidden = holdings.isEmpty;
   $('idea').hidden = !hasIdea;
-  // The debugger shows the cluster and its rows above the timeline, and a lecture has no room for both.
-  $('idea').open = stageAround() === null;
-  $('holds').open = stageAround() === null && !(film.lecture && hasIdea);
+  // The debugger shows the cluster and its rows above the timeline.
+  if (!isOnStage) $(hasIdea && (film.lecture || holdings.isEmpty) ? 'idea' : 'holds').open = true;
+}
+
+function explain() {
   for (const kind of $('holds').querySelectorAll('summary span')) kind.hidden = !film.legend.cells.includes(kind.className);
   const bands = film.legend.bands.map((band) => `${band} `).join('');
   if (film.spec) {
@@ -350,10 +380,14 @@ function introduce() {
 }
 
 introduce();
+arrange();
+explain();
 offerFilters();
-listen();
-const linked = fromAddress();
-if (linked >= 0) chosen.step = linked;
-if (steps.count) scale.open(chosen.step);
+listenToControls();
+listenToPicture();
+listenToPage();
 show();
+followAddress();
+picture.measure();
+if (steps.count) scale.open(chosen.step);
 document.documentElement.dataset.ready = 'yes';

@@ -1,6 +1,6 @@
 // The cluster right after one step, as the picture of an idea reads it. Nodes are named by their ids, which count from 1.
 import { DELIVERY, KIND, RANK, lookOf, lowerBound } from './data.js';
-import { events } from './words.js';
+import { events, lostRecords } from './words.js';
 
 const STATUS_NAMES = ['held', 'pending', 'committed', 'aborted'];
 const INPUT_NAMES = { [KIND.booted]: 'boot', [KIND.message]: 'message', [KIND.timer]: 'timer', [KIND.request]: 'request', [KIND.crashed]: 'crash', [KIND.ended]: 'crash' };
@@ -31,23 +31,32 @@ export class Moments {
     };
   }
 
-  // A node that is down has the view and the rows that it had last. `ahead` is the offset of its clock, in nanoseconds.
+  // A node that is down has the view and the rows that it had last. If it `hasLostRecords`, its disk may have less.
+  // `ahead` is the offset of its clock, in nanoseconds.
   node(lane, step) {
     const { film, rows } = this, changes = this.changes[lane];
     let place = lowerBound(changes.length, (it) => changes[it], step + 1) - 1;
     const viewOf = (it) => (it < 0 ? film.before[lane] : film.steps.view[changes[it]]);
-    const isUp = viewOf(place) >= 0;
+    const isUp = viewOf(place) >= 0, hasLostRecords = !isUp && place >= 0 && !this.keepsDisk(lane, changes[place], step);
     while (place >= 0 && viewOf(place) < 0) place--;
     const [value, role, epoch, rank] = film.views[viewOf(place)] ?? [];
     const cell = ({ now, gone, isLost, number }) => ({ ...now, status: STATUS_NAMES[now?.status], number, gone, isLost });
     const held = rows.at(lane, step).map(({ name, more, slots }) => [name, Object.assign(slots.map((slot) => cell(rows.slots[slot])), { more })]);
     const { twins, mutations, nodes: members } = film.liars, identity = twins[lane - members] ?? lane + 1;
     return {
-      id: lane + 1, name: film.lanes[lane], isUp, view: film.values[value] ?? null, rows: Object.fromEntries(held),
+      id: lane + 1, name: film.lanes[lane], isUp, hasLostRecords, view: film.values[value] ?? null, rows: Object.fromEntries(held),
       role: film.names[role]?.replaceAll('_', ' ') ?? null, epoch: film.names[epoch] ?? null, rank: Object.keys(RANK)[rank ?? 0],
       identity, isLiar: twins.includes(identity) || mutations.some(({ liar }) => liar === identity),
       ahead: 1000 * (film.clocks.findLast(([since, of]) => of === lane && since <= step)?.[2] ?? 0),
     };
+  }
+
+  // Says whether a node that went down in the step `since` still has all its records at `step`.
+  keepsDisk(lane, since, step) {
+    const { steps } = this.film;
+    if (steps.kind[since] !== KIND.crashed || lostRecords(this.film, since) > 0) return false;
+    for (let later = since; later <= step; later++) if (steps.kind[later] === KIND.wiped && steps.lane[later] === lane) return false;
+    return true;
   }
 
   // A client has the id 0.

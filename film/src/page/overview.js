@@ -1,8 +1,8 @@
-// The whole run on a strip, above the slider: who led when, who was down, what was cut, and where the picture is.
+// The whole run on a strip, behind the slider: who led when, who was down, what was cut, and where the picture is.
 import { RANK } from './data.js';
 import { prepare } from './marks.js';
 
-const LANE = 5, STRIP = 44;
+const LANE = 5, STRIP = 32;
 // The slider's thumb does not reach the ends of its track.
 const INSET = 8;
 

@@ -1,8 +1,10 @@
 // Beside the picture: what the chosen step or message is about, and the transcript around it. Everything is set as text.
 import { DELIVERY, KIND, concerns, lastOf, lowerBound, viewAt } from './data.js';
-import { DELIVERIES, answer, brief, byName, clock, did, event, headline, lane, request, sentence, span, spaced } from './words.js';
+import { DELIVERIES, answer, brief, byName, clock, did, event, headline, inFull, judged, lane, plural, request, sentence, span, spaced } from './words.js';
 
-const LINES = 40, SHORT_ANSWER = 60;
+// The transcript has this many lines on each side of the chosen step.
+const LINES = 8;
+const SHORT_ANSWER = 60;
 
 export function make(tag, text, ...children) {
   const element = document.createElement(tag);
@@ -11,7 +13,7 @@ export function make(tag, text, ...children) {
   return element;
 }
 
-const link = (film, step, text) => Object.assign(make('a', text), { href: `#step=${film.steps.number[step]}` });
+export const stepLink = (film, step, text) => Object.assign(make('a', text), { href: `#step=${film.steps.number[step]}` });
 
 function packetButton(film, packet, choose) {
   const { packets } = film;
@@ -23,7 +25,7 @@ function packetButton(film, packet, choose) {
   return button;
 }
 
-const isRecord = (it) => it !== null && typeof it === 'object' && !Array.isArray(it);
+export const isRecord = (it) => it !== null && typeof it === 'object' && !Array.isArray(it);
 
 // What is new in a list that lost nothing. A long one hides it.
 function grown(now, before) {
@@ -38,12 +40,12 @@ function table(caption, value, before) {
   const rows = isRecord(value) ? Object.entries(value) : [['', value]];
   const made = make('table', null, make('caption', caption));
   for (const [name, inner] of rows) {
-    const now = brief(inner, 400), was = isRecord(before) ? brief(before[name], 400) : null;
+    const now = inFull(inner), was = isRecord(before) ? inFull(before[name]) : null;
     const row = make('tr', null, Object.assign(make('th', spaced(name)), { scope: 'row' }), make('td', now));
     if (was !== null && was !== now) {
       row.className = 'changed';
       const added = grown(inner, before[name]);
-      if (added) row.lastChild.textContent = brief(added, 400);
+      if (added) row.lastChild.textContent = inFull(added);
       row.lastChild.append(make('span', added ? ` (new, beside ${before[name].length} others)` : ` (was ${was})`));
     }
     made.append(row);
@@ -74,18 +76,18 @@ function aboutPacket(film, packet, choose) {
   const took = sent >= 0 && end >= 0 && isThere && !film.timeless ? ` after ${span(steps.at[end] - steps.at[sent])}` : '';
   const twin = packets.twinOf[packet] >= 0 ? ' It is the copy of a message that was duplicated.' : '';
   parts.push(Object.assign(make('p', `${DELIVERIES[delivery]}${took}.${twin}`), { className: isThere ? '' : 'bad' }));
-  if (cause >= 0) parts.push(make('p', 'Sent because: ', link(film, cause, headline(film, cause))));
-  else if (sent >= 0) parts.push(make('p', 'Left in ', link(film, sent, `step ${steps.number[sent]}`)));
+  if (cause >= 0) parts.push(make('p', 'Sent because: ', stepLink(film, cause, headline(film, cause))));
+  else if (sent >= 0) parts.push(make('p', 'Left in ', stepLink(film, sent, `step ${steps.number[sent]}`)));
   if (packets.value[packet] >= 0) parts.push(table('What it says', fields(values[packets.value[packet]])));
   if (end >= 0 && isThere) {
-    parts.push(make('h3', 'Outcome'), make('p', null, link(film, end, sentence(film, end))));
+    parts.push(make('h3', 'Outcome'), make('p', null, stepLink(film, end, sentence(film, end))));
     const next = film.outputs(end);
     if (next.length) parts.push(make('p', 'What it sent then: ', ...next.slice(0, 30).map((it) => packetButton(film, it, choose))));
   }
   return parts;
 }
 
-function noted(value) {
+export function noted(value) {
   const [name, inner] = event(value);
   return inner === null ? spaced(name) : `${spaced(name)}: ${brief(inner, 300)}`;
 }
@@ -111,7 +113,7 @@ function aboutCall(film, step) {
     const isAnswer = packets.to[packet] === who, other = lane(film, isAnswer ? packets.from[packet] : packets.to[packet]);
     const what = isAnswer ? `${other} answers “${answer(film, packets.value[packet], SHORT_ANSWER)}”` : `asks ${other}`;
     const delivery = packets.delivery[packet], end = packets.end[packet];
-    const line = make('li', null, link(film, at, film.timeless ? `${steps.number[at]}` : clock(steps.at[at])), ` ${what}${packets.twinOf[packet] >= 0 ? ', duplicated' : ''}: `, end < 0 ? DELIVERIES[delivery] : link(film, end, DELIVERIES[delivery]));
+    const line = make('li', null, stepLink(film, at, film.timeless ? `${steps.number[at]}` : clock(steps.at[at])), ` ${what}${packets.twinOf[packet] >= 0 ? ', duplicated' : ''}: `, end < 0 ? DELIVERIES[delivery] : stepLink(film, end, DELIVERIES[delivery]));
     line.className = delivery === DELIVERY.arrived || delivery === DELIVERY.late || end < 0 ? '' : 'bad';
     found.push([at, line]);
   }
@@ -154,40 +156,47 @@ function wholeState(film, step) {
   return lanes.map((of) => table(title(of), value(of, last), value(of, step - 1))).filter((it) => it.rows.length);
 }
 
-export function showDetails(target, film, chosen, choose) {
-  target.replaceChildren(...(chosen.packet >= 0 ? aboutPacket(film, chosen.packet, choose) : aboutStep(film, chosen.step, choose)));
+// Replaces the children of an element. If one of them had the keyboard's focus, `heir()` gets it.
+function replaceKeepingFocus(target, children, heir) {
+  const hadFocus = target.contains(document.activeElement);
+  target.replaceChildren(...children);
+  if (hadFocus) heir().focus({ preventScroll: true });
 }
 
-// Each property has a light, which is out from the step that violated it. Properties that were not checked follow, with the reason.
-export function showLights(target, film, chosen) {
-  const { violation, broken_at: brokenAt, held } = film;
-  const names = violation && !held.includes(violation.property) ? [...held, violation.property] : held;
-  target.replaceChildren(...names.map((name) => {
-    if (name !== violation?.property) return make('li', `✓ ${name}`);
-    if (brokenAt < 0) return Object.assign(make('li', `✗ ${name}: violated by the run as a whole`), { className: 'bad' });
-    const isOut = chosen.step >= brokenAt, number = film.steps.number[brokenAt];
-    const light = make('li', isOut ? '✗ ' : '✓ ', link(film, brokenAt, isOut ? `${name}: violated since step ${number}` : `${name}, until step ${number}`));
-    light.className = isOut ? 'bad' : '';
-    return light;
-  }), ...film.not_checked.map(([skipped, reason]) => make('li', `? ${skipped}: not checked: ${reason}`)));
+export function showDetails(target, film, chosen, choose) {
+  const parts = chosen.packet >= 0 ? aboutPacket(film, chosen.packet, choose) : aboutStep(film, chosen.step, choose);
+  replaceKeepingFocus(target, parts, () => target);
+}
+
+// The verdict is that of the whole run. The list has the other properties, with the reason if they were not checked.
+export function showVerdict(target, list, film) {
+  const { violation, broken_at: brokenAt, not_checked: unchecked } = film;
+  const held = film.held.filter((name) => name !== violation?.property);
+  list.replaceChildren(...held.map((name) => make('li', `✓ ${name}`)), ...unchecked.map(([names, reason]) => make('li', `? ${names}: not checked: ${reason}`)));
+  list.parentElement.hidden = !list.children.length;
+
+  if (violation) {
+    const where = brokenAt < 0 ? 'the run as a whole' : stepLink(film, brokenAt, `step ${film.steps.number[brokenAt]}`);
+    target.replaceChildren(`✗ ${violation.property} (`, where, `): ${judged(violation.story)}`);
+    target.className = 'bad';
+  } else if (held.length) {
+    const others = unchecked.length ? ` Not checked: ${unchecked.map(([names]) => names).join(', ')}.` : '';
+    target.textContent = `✓ ${plural(held.length, 'check')} passed.${others}`;
+  } else {
+    target.textContent = '? No property was checked.';
+  }
 }
 
 // The lines around the chosen step. The rest comes when one goes there.
 export function showTranscript(target, film, step) {
   const { telling, steps } = film;
   const here = Math.min(telling.length - 1, lowerBound(telling.length, (place) => telling[place], step));
-  const from = Math.max(0, here - LINES);
-  let current = null;
-  const lines = Array.from(telling.slice(from, here + LINES), (it) => {
-    const line = make('li', null, link(film, it, `${steps.number[it]}`), `${film.timeless ? '' : ` ${clock(steps.at[it])}`} ${sentence(film, it)}`);
-    const kind = steps.kind[it];
-    if (kind === KIND.dropped || kind === KIND.crashed || kind === KIND.ended || kind === KIND.fault) line.className = 'bad';
-    if (it === telling[here]) {
-      line.setAttribute('aria-current', 'step');
-      current = line;
-    }
+  const from = Math.max(0, Math.min(here - LINES, telling.length - 2 * LINES - 1));
+  const lines = Array.from(telling.slice(from, from + 2 * LINES + 1), (it) => {
+    const line = make('li', null, stepLink(film, it, `${steps.number[it]}`), `${film.timeless ? '' : ` ${clock(steps.at[it])}`} ${sentence(film, it)}`);
+    if ([KIND.dropped, KIND.crashed, KIND.ended, KIND.fault].includes(steps.kind[it])) line.className = 'bad';
+    if (it === telling[here]) line.ariaCurrent = 'step';
     return line;
   });
-  target.replaceChildren(...lines);
-  if (current) target.scrollTop = current.offsetTop - target.offsetTop - target.clientHeight / 2;
+  replaceKeepingFocus(target, lines, () => lines[here - from].firstChild);
 }

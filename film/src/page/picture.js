@@ -5,6 +5,8 @@ import { drawSnapshots } from './snapshots.js';
 import { answer, caption, clock, events, lostRecords, plural, request } from './words.js';
 
 const MARGIN = 74, AXIS = 22, FAULT = 17, FAULT_ROWS = 3, BAND = 18, CLIENT = 26, MOST_CLIENTS = 16;
+// A picture of less than this width is on a phone.
+const NARROW = 480;
 // More arrows than these in one view are a grey wall. Then only those of the chosen step are drawn.
 const MAX_ARROWS = 500;
 
@@ -40,14 +42,21 @@ export class Picture {
     });
   }
 
+  measure() {
+    Object.assign(this.scale, { left: MARGIN, width: this.canvas.clientWidth - MARGIN });
+  }
+
   layout() {
     const { nodes, clients } = this.film;
     this.top = AXIS + FAULT * (this.rows.reduce((most, row) => Math.max(most, row + 1), 0)) + 4;
-    // The lanes share the window; where that is too low, the page scrolls. A lecture leaves clients out instead.
-    const height = innerHeight - this.canvas.getBoundingClientRect().top - scrollY - this.top - 100;
-    this.clients = Math.min(MOST_CLIENTS, clients.count, this.film.lecture ? Math.max(4, Math.floor((height - nodes * 52) / CLIENT)) : Infinity);
+    // The lanes share the first screen, and a phone keeps a part of it for the selected step. Where that is too low, the page scrolls.
+    const isNarrow = this.canvas.clientWidth < NARROW, { lecture } = this.film;
+    const height = innerHeight - this.canvas.getBoundingClientRect().top - scrollY - this.top - (isNarrow ? 140 : 24);
+    const least = nodes > 8 ? 30 : isNarrow ? 44 : 52;
+    // A lecture leaves clients out instead.
+    this.clients = Math.min(MOST_CLIENTS, clients.count, lecture ? Math.max(4, Math.floor((height - nodes * least) / CLIENT)) : Infinity);
     const room = height - this.clients * CLIENT;
-    this.lane = Math.max(nodes > 8 ? 30 : 52, Math.min(120, Math.floor(room / nodes)));
+    this.lane = Math.max(least, Math.min(lecture ? 120 : 68, Math.floor(room / nodes)));
     return this.top + nodes * this.lane + this.clients * CLIENT + 10;
   }
 
@@ -66,8 +75,7 @@ export class Picture {
     const height = this.layout();
     const pen = this.pen = prepare(this.canvas, height);
     this.colors = colors;
-    scale.left = MARGIN;
-    scale.width = this.canvas.clientWidth - MARGIN;
+    this.measure();
     this.first = Math.max(0, scale.stepFrom(scale.from) - 1);
     this.last = Math.min(film.steps.count - 1, scale.stepFrom(scale.to) + 1);
     pen.save();
@@ -420,9 +428,9 @@ export class Picture {
     }
   }
 
-  // What is under the mouse: a packet, or else the step of that lane which is nearest.
-  find(x, y) {
-    const near = this.arrows.map(({ packet, line }) => ({ packet, far: distance(line, x, y) })).filter(({ far }) => far < 5);
+  // What is under the pointer: a packet within `reach`, or else the step of that lane which is nearest.
+  find(x, y, reach) {
+    const near = this.arrows.map(({ packet, line }) => ({ packet, far: distance(line, x, y) })).filter(({ far }) => far < reach);
     const isOnBand = (lane) => Math.abs(this.y(lane) - y) < (lane < this.film.nodes ? BAND / 2 : CLIENT / 2);
     const { first, last, film } = this;
     const isThere = (lane) => lane < film.nodes || (film.clients.seen[lane - film.nodes][0] <= last && film.clients.seen[lane - film.nodes][1] >= first);

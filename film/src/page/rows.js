@@ -1,17 +1,21 @@
 // What each node holds at the chosen step: a line for each node, with its rows of cells. Everything is set as text.
 import { lowerBound, viewAt } from './data.js';
-import { make } from './panel.js';
+import { make, stepLink } from './panel.js';
 
 // By the numbers of `Status` in `film/src/rows.rs`: the class of a cell, and its words.
 const STATUSES = [['held', ''], ['pending', 'not yet committed'], ['committed', 'committed'], ['aborted', 'aborted']];
-// The width of a cell in a log, and of what stands left of the cells, in letters. `page.css` has the same.
-const CELL_EMS = 6.2, MARGIN_EMS = 17;
+// These are the widths of a cell in a log and of a row's name with its gaps, in letters. `shared.css` has the same.
+const CELL_EMS = 6.2, NAME_EMS = 5.6;
+
+// The lanes whose lines show all their cells. They outlive a `Rows`, which the debugger makes anew at each step.
+const unfoldedLanes = new Set();
 
 const part = (className, text, ...children) => Object.assign(make('span', text, ...children), { className });
 
 export class Rows {
-  constructor(film, target) {
-    Object.assign(this, { film, target });
+  // With `hasLinks`, an unfolded log links to the step that shows its earlier entries.
+  constructor(film, target, hasLinks = false) {
+    Object.assign(this, { film, target, hasLinks });
     const cell = (it) => it && { text: it[0], status: it[1], of: it[2], name: it[3], number: it[4] };
     this.slots = film.slots.map(([now, gone, isLost]) => ({ now: cell(now), gone: cell(gone), isLost, number: (now ?? gone)[4] }));
     this.changes = Array.from({ length: film.nodes }, () => []);
@@ -37,25 +41,44 @@ export class Rows {
     return rows.map(([name, more, slots]) => ({ name, more, slots }));
   }
 
+  // Returns the words of the cells that a step has added to a node's rows.
+  addedIn(lane, step) {
+    const before = new Set(this.at(lane, step - 1).flatMap(({ slots }) => slots));
+    const added = this.at(lane, step).flatMap(({ slots }) => slots).filter((slot) => !before.has(slot));
+    return added.flatMap((slot) => [this.slots[slot].now?.text, this.slots[slot].gone?.text]);
+  }
+
   show(step, colors) {
     if (this.isEmpty) return;
-    const all = this.changes.map((_, lane) => this.at(lane, step));
-    const letter = parseFloat(getComputedStyle(this.target).fontSize);
-    const room = Math.floor((this.target.clientWidth / letter - MARGIN_EMS) / CELL_EMS);
+    const { target } = this, all = this.changes.map((_, lane) => this.at(lane, step));
+    const style = getComputedStyle(target), ems = target.clientWidth / parseFloat(style.fontSize);
+    const room = Math.floor((ems - parseFloat(style.getPropertyValue('--who')) - NAME_EMS) / CELL_EMS);
+
     // Logs end at the same number on every line, so that equal entries stand one below the other.
     const ends = new Map();
     for (const { name, slots } of all.flat()) ends.set(name, Math.max(ends.get(name) ?? 0, this.slots[slots.at(-1)]?.number ?? 0));
-    this.target.replaceChildren(...all.map((rows, lane) => {
+
+    const focused = target.querySelector('li:focus-within')?.dataset.node;
+    target.replaceChildren(...all.map((rows, lane) => {
       const before = new Set(this.at(lane, step - 1).flatMap(({ slots }) => slots));
       const draw = (line) => {
-        const most = Math.max(3, Math.floor(room / Math.max(1, line.filter(({ slots }) => slots.length > 3).length)));
+        if (unfoldedLanes.has(lane)) return line.map((row) => this.wholeRow(row, { lane, step, before, colors }));
+        const most = Math.max(2, Math.floor(room / Math.max(1, line.filter(({ slots }) => slots.length > 3).length)));
         return line.map((row) => this.row(row, { most, end: line.length > 1 ? 0 : ends.get(row.name), before, colors }));
       };
       // A log keeps a line to itself, so that the logs of all nodes still stand in columns.
       const isLogFirst = rows.length > 2 && rows[0].name === 'log';
-      if (!isLogFirst) return this.line(lane, step, draw(rows));
-      return this.line(lane, step, [...draw(rows.slice(0, 1)), part('below', null, ...rows.slice(1).flatMap((row) => draw([row])))]);
+      const line = this.line(lane, step, draw(isLogFirst ? rows.slice(0, 1) : rows));
+      if (isLogFirst) line.append(part('below', null, ...rows.slice(1).flatMap((row) => draw([row]))));
+      line.onclick = ({ target: on }) => {
+        // A click in an unfolded line may select its text.
+        if (unfoldedLanes.has(lane) && !on.closest('.who')) return;
+        if (!unfoldedLanes.delete(lane)) unfoldedLanes.add(lane);
+        this.show(step, colors);
+      };
+      return line;
     }));
+    [...target.children].find((line) => line.dataset.node === focused)?.firstChild.focus({ preventScroll: true });
   }
 
   line(lane, step, rows) {
@@ -63,14 +86,18 @@ export class Rows {
     const view = viewAt(film, lane, step), [, role, epoch] = film.views[view] ?? [];
     const side = film.faults.findLast((it) => it.start <= step && (step < it.end || it.isOpen) && it.sides.has(lane))?.sides.get(lane);
     const who = view < 0 ? 'down' : [film.names[role]?.replaceAll('_', ' '), film.names[epoch]].filter(Boolean).join(' · ');
-    const name = part('who', null, make('b', film.lanes[lane]), ' ', part('bad', side ?? ''), make('small', who));
-    const line = make('li', null, name, ...(rows.length ? rows : [part('more', view < 0 ? '' : 'nothing to show')]));
-    line.className = view < 0 ? 'down' : '';
+    const name = make('button', null, make('b', film.lanes[lane]), ' ', part('bad', side ?? ''), make('small', who));
+    Object.assign(name, { className: 'who', ariaExpanded: unfoldedLanes.has(lane) });
+
+    const line = make('li', null, name, part('beside', null, ...(rows.length ? rows : [part('more', view < 0 ? '' : 'nothing to show')])));
+    line.classList.toggle('down', view < 0);
     line.classList.toggle('with-gone', this.hasGone[lane]);
+    line.classList.toggle('unfolded', unfoldedLanes.has(lane));
     line.dataset.node = film.lanes[lane];
     return line;
   }
 
+  // Draws the last `most` cells of a row. A log's cells end in the column of the entry `end`.
   row({ name, more, slots }, { most, end, before, colors }) {
     const last = this.slots[slots.at(-1)]?.number ?? null;
     let shown = slots.slice(-most), hidden = more + slots.length - shown.length;
@@ -87,22 +114,31 @@ export class Rows {
     return part(last === null ? 'row' : 'row log', null, title, ...cells);
   }
 
+  // Draws all cells that the page has of a row.
+  wholeRow(row, { lane, step, before, colors }) {
+    const made = this.row(row, { most: Infinity, end: 0, before, colors });
+    const first = this.slots[row.slots[0]]?.number, count = made.querySelector('.more');
+    if (!this.hasLinks || !(first > 1)) return made;
+
+    const endsEarlier = ([name, , slots]) => name === row.name && this.slots[slots.at(-1)]?.number < first;
+    const [earlier] = this.changes[lane].findLast(([at, , rows]) => at >= 0 && at < step && rows.some(endsEarlier)) ?? [];
+    if (earlier !== undefined) count.append(': ', stepLink(this.film, earlier, `see step ${this.film.steps.number[earlier]}`));
+    return made;
+  }
+
   slot({ now, gone, isLost }, isNew, colors) {
     const made = part(isNew ? 'slot new' : 'slot', null, now ? this.cell(now, colors) : part('cell none', ''));
-    if (gone) {
-      const how = isLost ? 'lost in a crash' : 'overwritten';
-      made.append(Object.assign(part('gone', null, make('small', isLost ? 'lost' : how), make('s', gone.text)), { title: [gone.text, gone.of, how].filter(Boolean).join(', ') }));
-    }
+    if (gone) made.append(part('gone', null, make('small', isLost ? 'lost' : 'overwritten'), make('s', gone.text)));
     return made;
   }
 
   cell({ text, status, of, name, number }, colors) {
     const [className, words] = STATUSES[status];
-    const above = [number ?? name, of].filter((it) => it !== null);
+    const label = [number ?? name, of].filter((it) => it !== null).join(' · ');
     // Beside a long number, "term 35" has room as "t35" only.
-    const label = above.join(' · '), short = label.length > 12 ? label.replace(/([a-z])[a-z]+ (?=\d)/, '$1') : label;
+    const short = label.length > 12 ? label.replace(/([a-z])[a-z]+ (?=\d)/, '$1') : label;
     const made = part(`cell ${className}${text.length > 6 ? ' long' : ''}`, null, make('small', short), make('b', text));
-    made.title = [...above, text, words].filter(Boolean).join(', ');
+    made.title = words;
     for (const [shade, color] of Object.entries(colors.shades(this.toneOf(of)))) made.style.setProperty(`--${shade}`, color);
     return made;
   }

@@ -2,7 +2,8 @@
 // bursts or the pauses. The usual scale gives each step some room, and a pause a little more the longer it is.
 import { LOOK, isTelling, lookOf, lowerBound } from './data.js';
 
-const STEPS_AT_FIRST = 45;
+// The picture opens with this much width for each step.
+const STEP_PX = 18;
 
 export class Scale {
   constructor(film) {
@@ -78,8 +79,9 @@ export class Scale {
       return;
     }
     const rank = lowerBound(telling.length, (place) => telling[place], step);
-    const back = telling[Math.max(0, rank - Math.round(STEPS_AT_FIRST * 0.6))] ?? 0;
-    const on = telling[Math.min(telling.length - 1, rank + Math.round(STEPS_AT_FIRST * 0.4))] ?? 0;
+    const count = Math.max(10, this.width / STEP_PX);
+    const back = telling[Math.max(0, rank - Math.round(count * 0.6))] ?? 0;
+    const on = telling[Math.min(telling.length - 1, rank + Math.round(count * 0.4))] ?? 0;
     const here = this.places[step], after = this.places[on] - here;
     // In true time, a long pause before the step would push all that follows to the edge.
     const before = this.isTrueTime ? Math.min(here - this.places[back], after * 2 || Infinity) : here - this.places[back] + 0.6;

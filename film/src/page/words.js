@@ -2,6 +2,8 @@
 import { DELIVERY, KIND } from './data.js';
 
 const SHORT = 90;
+// A list has this many items in a brief text. A table has room for more, and for a longer text.
+const FEW_ITEMS = 9, MANY_ITEMS = 100, LONG = 2000;
 
 // Whole milliseconds say little of a message that took half a one.
 export function span(nanoseconds) {
@@ -12,7 +14,8 @@ export function span(nanoseconds) {
 }
 
 const round = (number) => Number(number.toPrecision(3));
-export const clock = (nanoseconds) => `${(nanoseconds / 1e9).toFixed(3)} s`;
+// The terminal rounds down too, so both name the same millisecond.
+export const clock = (nanoseconds) => `${(Math.floor(nanoseconds / 1e6) / 1e3).toFixed(3)} s`;
 export const spaced = (name) => name.replace(/([a-z0-9])([A-Z])/g, '$1 $2').replaceAll('_', ' ').toLowerCase();
 export const plural = (count, word) => `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;
 const cut = (text, most) => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
@@ -40,7 +43,9 @@ export function brief(value, most = SHORT) {
   return cut(words(value, 0), most);
 }
 
-function words(value, depth) {
+export const inFull = (value) => cut(words(value, 0, MANY_ITEMS), LONG);
+
+function words(value, depth, items = FEW_ITEMS) {
   if (value === null || value === undefined) return 'none';
   if (typeof value !== 'object') return String(value);
   if (depth > 6) return '…';
@@ -49,11 +54,11 @@ function words(value, depth) {
   if (short !== null) return short;
   if (Array.isArray(value)) {
     // One sees where a record ends and the next one begins.
-    const items = value.slice(0, 9).map((item) => (value.length > 1 && fieldsOf(item) > 1 ? `(${words(item, depth + 1)})` : words(item, depth + 1)));
-    return `[${items.join(', ')}${value.length > 9 ? ', …' : ''}]`;
+    const said = value.slice(0, items).map((item) => (value.length > 1 && fieldsOf(item) > 1 ? `(${words(item, depth + 1, items)})` : words(item, depth + 1, items)));
+    return `[${said.join(', ')}${value.length > items ? ', …' : ''}]`;
   }
   const fields = Object.entries(value).map(([name, inner]) => {
-    const said = words(inner, depth + 1);
+    const said = words(inner, depth + 1, items);
     const isNested = inner !== null && typeof inner === 'object' && !Array.isArray(inner) && !isVariant(value) && !isDuration(inner) && shortName(inner) === null;
     return `${spaced(name)} ${isNested ? `(${said})` : said}`.trim();
   });
@@ -89,6 +94,9 @@ export function answer(film, place, most = SHORT) {
 
 // Checkers write `null` where the page writes `none`. This converts it, except inside quoted strings.
 export const judged = (text) => text.split(/("(?:[^"\\]|\\.)*")/).map((part, place) => (place % 2 ? part : part.replace(/\bnull\b/g, 'none'))).join('');
+
+// `beyond` names the faults of a run that its algorithm does not tolerate.
+export const caveat = (algorithm, beyond) => (beyond.length ? `! ${algorithm} is not designed for ${beyond.join(' or ')}, so a violation need not be a bug` : '');
 
 // The short words beside a step in the picture. A decision is worth its own word; promises are told apart by their ballot, deliveries by
 // their message, and what a coordinator does with a worker by its node.

@@ -161,7 +161,7 @@ impl Drawing<'_> {
         let Drawing { recording, contents, .. } = *self;
         let mut last = (0, String::new());
         for (row, y) in contents.rows.iter().zip(self.layout.ys.clone()).filter(|_| !recording.is_timeless) {
-            let time = format!("{:.3} s", recording.steps[row.step].at as f64 / 1e9);
+            let time = format!("{:.3} s", (recording.steps[row.step].at / 1_000_000) as f64 / 1e3);
             if y >= last.0 + 2 * LINE && time != last.1 {
                 self.canvas.text("quiet", MARGIN, y + 4, &time)?;
                 last = (y, time);

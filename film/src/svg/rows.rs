@@ -187,11 +187,6 @@ impl<'a> Run<'a> {
         }
     }
 
-    fn is_down(&self, lane: u32, step: usize) -> bool {
-        let last_change = self.states.get(&lane).and_then(|changes| changes.range(..=step).next_back());
-        matches!(last_change, Some((_, None)))
-    }
-
     /// Returns the state that a step changes its node to. The first one is no change, because it stands above
     /// the lane.
     fn change(&self, step: usize) -> Option<State> {
@@ -310,19 +305,7 @@ impl<'a> Run<'a> {
     fn arrow(&self, packet: &Packet, step: usize) -> (Arrow, String, Option<String>) {
         let Recording { nodes, snapshots, lanes, .. } = self.recording;
         let (from, to) = (packet.from.unwrap_or_default(), packet.to.unwrap_or_default());
-        let is_cut_off = |lane: u32| {
-            self.cuts
-                .iter()
-                .any(|cut| steps_of(cut).contains(&step) && cut.nodes.iter().any(|node| node.0 == lane + 1))
-        };
-        // A run without a network records no reason for a loss.
-        let is_unexplained = packet.delivery == Delivery::Lost && self.recording.is_timeless && to < *nodes;
-        let delivery = match packet.delivery {
-            _ if packet.end != Some(step as u32) => Delivery::Underway,
-            _ if is_unexplained && from < *nodes && (is_cut_off(from) || is_cut_off(to)) => Delivery::CutOff,
-            _ if is_unexplained && self.is_down(to, step) => Delivery::Down,
-            delivery => delivery,
-        };
+        let delivery = if packet.end == Some(step as u32) { packet.delivery } else { Delivery::Underway };
         let base_style = match snapshots.look(packet.name) {
             _ if from.max(to) >= *nodes => Ink::Client,
             Look::Marker => Ink::Snapshot,

@@ -89,6 +89,16 @@ impl Counterexample {
         matches!(self.schedule(), Schedule::Timed(_))
     }
 
+    /// Returns whether this is a list of actions that have no times, as a search finds them. A simulated run
+    /// and a session of the debugger have times.
+    pub fn is_without_times(&self) -> bool {
+        let has_time = |line: &actions::Line| {
+            serde_json::from_str(&line.json)
+                .is_ok_and(|action| matches!(actions::time_of(&action), Ok(Some(_))))
+        };
+        !self.needs_timing() && !self.actions().iter().any(has_time)
+    }
+
     /// Returns the number of actions, or the number of deviations of a timed run.
     pub fn len(&self) -> usize {
         self.actions().len() + self.deviations().map_or(0, <[_]>::len)

@@ -325,7 +325,11 @@ impl Counterexample {
         let verdicts = self.lights(subject);
         let replay_file = self.recording(subject);
         // The page embeds the replay file, so that the debugger can continue from any step.
-        let film = film.with_verdicts(&verdicts).with_origin(replay_file);
+        let mut film = film.with_verdicts(&verdicts).with_origin(replay_file);
+        if self.is_without_times() && end_of_replay.violation.is_some() {
+            film = film.with_hidden_faults(subject.faults);
+        }
+        let film = film.tolerating(subject.faults);
 
         // A run from the debugger may violate nothing. A timed run is not checked again, and keeps its
         // original violation.

@@ -76,7 +76,7 @@ pub(crate) fn play(parts: &[Part], words: &[&str]) -> Result<(), String> {
     let server = Server::listen(port)
         .map_err(|error| format!("cannot listen on port {port}: {error}; give another --port"))?;
     println!("{}\n\nOpen {} in a browser. Ctrl-C ends the debugger.", session.told, server.url());
-    server.serve(&mut session);
+    server.serve(session);
     Ok(())
 }
 

@@ -93,7 +93,7 @@ pub(super) fn written(transaction: &Transaction) -> String {
 /// Reads operations with commas between them. Each key has a list, so `x=1` appends to it.
 pub(super) fn parse_request(text: &str) -> Result<Transaction, String> {
     let operations: Option<Vec<MicroOp>> = text.split(',').map(parse_operation).collect();
-    operations.map(Transaction).ok_or_else(|| "x=1, y=2, get z".to_owned())
+    operations.map(Transaction).ok_or_else(|| "x=1, get z, x=2,y=3".to_owned())
 }
 
 fn parse_operation(text: &str) -> Option<MicroOp> {

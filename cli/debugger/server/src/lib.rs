@@ -7,14 +7,34 @@ use std::{
     io::{self, Read, Write},
 };
 
-use synod_cli_debugger::{Answer, Session};
+use synod_cli_debugger::{Answer, Session, Tabs};
 use tiny_http::{HTTPVersion, Header, Method, Request, Response};
 
-/// The size limit of a command, in bytes. A command holds one action, which is far shorter.
+/// The size limit of a request's commands, in bytes.
 const MAX_BODY: u64 = 1 << 20;
 
-/// Answers a request, given its path below the server's URL, and its body if it is a POST.
-pub type Site<'a> = dyn FnMut(&str, Option<&str>) -> Answer + 'a;
+/// A bookmark keeps the secret of the start at which it was made.
+const OTHER_SECRET: &str = "\
+This address is not the one that Synod printed. If it is a bookmark, it is from an earlier start.
+
+Each start puts a new secret into the address, so that nobody else on this machine can use the pages.
+Open the address that the terminal shows now. To get back to a bookmarked page, replace the 32 letters
+and digits in the bookmark with those of that address.
+";
+
+const OTHER_HOST: &str = "use the address that Synod printed, and forward it with the same port";
+
+#[derive(Clone, Copy, Debug)]
+pub struct Asked<'a> {
+    /// The path below the server's URL.
+    pub path: &'a str,
+    /// What follows the `?`, if anything.
+    pub query: &'a str,
+    /// Only a POST has a body.
+    pub body: Option<&'a str>,
+}
+
+pub type Site<'a> = dyn FnMut(Asked<'_>) -> Answer + 'a;
 
 #[allow(missing_debug_implementations, reason = "the token is a secret")]
 pub struct Server {
@@ -39,9 +59,10 @@ impl Server {
         format!("http://{}/{}/", self.address, self.token)
     }
 
-    /// Answers the requests for one session until the process ends.
-    pub fn serve(&self, session: &mut Session) {
-        self.serve_with(&mut |path, body| session.answer(path, body));
+    /// Gives each tab a copy of this session, until the process ends.
+    pub fn serve(&self, start: Session) {
+        let mut tabs = Tabs::starting_with(start);
+        self.serve_with(&mut |asked| tabs.answer_alone(asked.path, asked.body));
     }
 
     /// Answers requests until the process ends.
@@ -68,21 +89,22 @@ impl Server {
             host.replacen("localhost:", "127.0.0.1:", 1) == self.address
                 && origin.is_none_or(|origin| origin == format!("http://{host}"))
         });
-        let path = request.url().split('?').next().unwrap_or_default();
-        let path = match path.strip_prefix(&format!("/{}/", self.token)) {
-            Some(path) if is_ours => path.to_owned(),
-            _ => {
-                let remedy = "use the address that the debugger printed, and forward it with the same port";
-                return Answer::refused(403, remedy);
-            }
+        if !is_ours {
+            return Answer::refused(403, OTHER_HOST);
+        }
+
+        let url = request.url().to_owned();
+        let Some(below) = url.strip_prefix(&format!("/{}/", self.token)) else {
+            return Answer::refused(403, OTHER_SECRET);
         };
+        let (path, query) = below.split_once('?').unwrap_or((below, ""));
 
         match request.method() {
-            Method::Get => site(&path, None),
+            Method::Get => site(Asked { path, query, body: None }),
             Method::Post => {
                 let mut order = String::new();
                 match request.as_reader().take(MAX_BODY).read_to_string(&mut order) {
-                    Ok(_) => site(&path, Some(&order)),
+                    Ok(_) => site(Asked { path, query, body: Some(&order) }),
                     Err(error) => Answer::refused(400, &error.to_string()),
                 }
             }

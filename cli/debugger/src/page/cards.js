@@ -1,6 +1,6 @@
 // A node's card, with everything that can happen there. The inspector shows one card, and the section "All nodes" shows them all.
 import { span } from '../../../../film/src/page/words.js';
-import { commandButton, element, labelled, refill } from './controls.js';
+import { commandButton, element, labelled, onSingleClick, refill } from './controls.js';
 
 // A card offers to retry the calls of this many clients.
 const MOST_RETRIES = 6;
@@ -9,13 +9,14 @@ export const linkIsCut = ({ cuts }, one, other) => cuts.some((pair) => pair.incl
 const nodeIsCutOff = ({ cuts, nodes }, node) => nodes > 1 && cuts.filter((pair) => pair.includes(node)).length === nodes - 1;
 export const dueIn = ({ due }, { now }) => `in ${span(1000 * Math.max(0, due - now))}`;
 
-// A client takes each answer once, so an answer cannot be duplicated.
-export function flightButtons({ key, to }, order) {
-  return [
-    commandButton('deliver now', `deliver ${key}`, order, 'deliver it before its time'),
-    commandButton('drop', `drop ${key}`, order, 'lose it'),
-    ...(to ? [commandButton('duplicate', `duplicate ${key}`, order, 'deliver it, and leave a copy in flight')] : []),
-  ];
+export function flightButtons({ key, from, to }, state, order) {
+  const drop = commandButton('drop', `drop ${key}`, order, 'lose it');
+  // Nothing crosses a cut link.
+  if (from !== to && linkIsCut(state, from, to)) return [commandButton('heal its link', `heal n${from} n${to}`, order), drop];
+
+  const deliver = commandButton('deliver now', `deliver ${key}`, order, 'deliver it before its time');
+  // A client takes each answer once, so an answer cannot be duplicated.
+  return to ? [deliver, drop, commandButton('duplicate', `duplicate ${key}`, order, 'deliver it, and leave a copy in flight')] : [deliver, drop];
 }
 
 // Returns a heading and a list, or nothing if there are no rows. Each row is a list of elements.
@@ -43,7 +44,9 @@ export class NodeCard {
   requestForm({ examples }) {
     const form = element('form', '', { className: 'ask' });
     const box = element('input', '', { type: 'text', placeholder: 'a random request', ariaLabel: `a request for n${this.id}`, spellcheck: false, autocapitalize: 'off' });
-    form.append(box, element('button', 'send'), element('small', examples ? `For example: ${examples}` : ''));
+    const hint = element('small');
+    hint.append(...examples.flatMap((example, place) => [place ? ' or ' : 'For example: ', element('code', example)]));
+    form.append(box, element('button', 'send'), hint);
     form.onsubmit = (event) => {
       event.preventDefault();
       this.order(`ask n${this.id} ${box.value}`.trim());
@@ -63,8 +66,8 @@ export class NodeCard {
     const { id, order } = this, node = moment.nodes[id - 1], isCutOff = nodeIsCutOff(state, id);
     this.section.className = `card ${node.isUp ? node.rank : 'down'}`;
     this.role.textContent = node.isUp ? ` ${[node.role, node.epoch].filter(Boolean).join(' · ')}` : ' is down';
-    Object.assign(this.power, { textContent: node.isUp ? 'crash' : 'restart', onclick: () => order(`${node.isUp ? 'crash' : 'boot'} n${id}`) });
-    Object.assign(this.network, { textContent: isCutOff ? 'reconnect' : 'cut off', onclick: () => order(`${isCutOff ? 'heal' : 'cut'} n${id}`) });
+    Object.assign(this.power, { textContent: node.isUp ? 'crash' : 'restart', onclick: onSingleClick(() => order(`${node.isUp ? 'crash' : 'boot'} n${id}`)) });
+    Object.assign(this.network, { textContent: isCutOff ? 'reconnect' : 'cut off', onclick: onSingleClick(() => order(`${isCutOff ? 'heal' : 'cut'} n${id}`)) });
     for (const [peer, box] of this.peers) box.checked = linkIsCut(state, id, peer);
     // While the clock runs, the lists would change faster than anyone can click.
     refill(this.lists, isPaused ? [...this.timers(state), ...this.messages(state), ...(node.isUp ? this.retries(state) : [])] : [], this.section);
@@ -80,11 +83,11 @@ export class NodeCard {
   }
 
   // Clients have no card, so an answer stands on the card of its sender.
-  messages({ flights }) {
-    const mine = flights.filter(({ from, to }) => (to || from) === this.id);
+  messages(state) {
+    const mine = state.flights.filter(({ from, to }) => (to || from) === this.id);
     return titledList('Messages in flight', 'messages', mine.map((flight) => [
       element('button', flight.text, { className: 'message', title: 'inspect this message', onclick: () => this.inspect(flight) }),
-      ...flightButtons(flight, this.order),
+      ...flightButtons(flight, state, this.order),
     ]));
   }
 

@@ -15,10 +15,13 @@ export function labelled(control, before, after = '') {
 
 // `order` is called with the command, which also identifies the button when its list is drawn again.
 export function commandButton(text, command, order, title = '') {
-  const made = element('button', text, { title, onclick: () => order(command) });
+  const made = element('button', text, { title, onclick: onSingleClick(() => order(command)) });
   made.dataset.command = command;
   return made;
 }
+
+// After a command, another button stands under the pointer, such as its opposite. The second click of a double click is not for that.
+export const onSingleClick = (act) => ({ detail }) => { if (detail < 2) act(); };
 
 // Replaces the children of a list, and keeps the keyboard's focus on the same command, or else at the same position.
 export function refill(list, children, fallback) {

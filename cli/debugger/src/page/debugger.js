@@ -5,7 +5,7 @@ import { IDEAS } from '../../../../film/src/page/ideas.js';
 import { theme } from '../../../../film/src/page/marks.js';
 import { Moments } from '../../../../film/src/page/moment.js';
 import { Rows } from '../../../../film/src/page/rows.js';
-import { plural } from '../../../../film/src/page/words.js';
+import { clock, plural } from '../../../../film/src/page/words.js';
 import { dealCards } from './cards.js';
 import { byId, element } from './controls.js';
 import { Inspector } from './inspector.js';
@@ -150,7 +150,7 @@ export class Debugger {
     }
     this.view.move(flights, [...soonest.values()].map((timer) => ({ node: timer.node, left: 1 - share(timer) })));
     // A timer that was fired early has made the nodes' clocks skip ahead.
-    byId('clock').textContent = `${((now + (state.skipped ?? 0)) / 1e6).toFixed(3)} s`;
+    byId('clock').textContent = clock(1000 * (now + state.skipped));
   }
 
   advance(ms) {

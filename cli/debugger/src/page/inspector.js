@@ -95,7 +95,7 @@ export class Inspector {
     let fate = `It arrives ${dueIn(inFlight, state)}.`;
     if (from !== to && linkIsCut(state, from, to)) fate = 'Its link is cut.';
     else if (to && !moment.nodes[to - 1].isUp) fate = `Its receiver is down. It is due ${dueIn(inFlight, state)}.`;
-    return [title, summary, element('p', fate, { className: 'quiet' }), actionRow(flightButtons(inFlight, this.actions.order)), ...content];
+    return [title, summary, element('p', fate, { className: 'quiet' }), actionRow(flightButtons(inFlight, state, this.actions.order)), ...content];
   }
 
   aboutLink(state) {

@@ -1,6 +1,6 @@
-// Connects the page to `synod play` or `synod learn`. The page of `cargo lab play` has no catalog, and shows its one session.
+// Connects the page to `synod play`, `synod learn` or `cargo lab play`.
 import { Chooser } from './chooser/chooser.js';
 import { ProgramEngine } from './chooser/program.js';
 import { byId } from './controls.js';
 
-await new Chooser(new ProgramEngine(), JSON.parse(byId('catalog')?.textContent ?? '{"algorithm": [], "lesson": []}')).start();
+await new Chooser(new ProgramEngine(), JSON.parse(byId('catalog').textContent)).start();

@@ -1,9 +1,15 @@
 // Which settings the run has, what has just happened, and whether the properties hold.
 import { captionText } from '../../../../film/src/page/captions.js';
-import { headline, judged } from '../../../../film/src/page/words.js';
+import { KIND } from '../../../../film/src/page/data.js';
+import { answer, caveat, headline, judged } from '../../../../film/src/page/words.js';
 import { byId, commandButton, element, refill } from './controls.js';
 
 const EARLIER_CAPTIONS = 3;
+// While the clock runs, the caption of data that was overwritten or lost stays for this long.
+const LOSS_MS = 3000;
+
+// The number of the last step with such a caption, its text, and the time until which it stays.
+let lastLoss = { number: -1, text: '', until: 0 };
 
 // A reader must not take a run with a changed setting for the usual algorithm.
 export function showSettings({ seed, settings = [] }) {
@@ -16,25 +22,44 @@ export function showSettings({ seed, settings = [] }) {
   byId('settings').replaceChildren(...(seed === undefined || seed === null ? [] : [element('li', `seed ${seed}`, { className: 'quiet' })]), ...changed);
 }
 
+// Returns the step and the caption of a redirect that answers the user's last command. Those of the workload would crowd out all else.
+function redirectOfUser({ command_step: since, commands }, film) {
+  const { steps, packets, values, lanes } = film;
+  if (!commands.findLast((it) => !it.startsWith('until'))?.match(/^(ask|retry) /)) return [];
+  const step = film.telling.find((it) => steps.number[it] >= since && steps.kind[it] === KIND.request);
+  const reply = film.outputs(step).map((packet) => packets.value[packet]).find((value) => values[value]?.Elsewhere !== undefined);
+  return reply === undefined ? [] : [[step, `${lanes[steps.lane[step]]} redirects the request: “${answer(film, reply)}”`]];
+}
+
+// Returns the caption of a loss of data, for as long as it stays.
+function stayingCaption(film, isPaused) {
+  const loss = film.captions.findLast(([, short]) => / is (overwritten|lost|removed)/.test(short)), number = film.steps.number[loss?.[0]] ?? -1;
+  if (number !== lastLoss.number) lastLoss = { number, text: loss && captionText(film, loss), until: loss ? performance.now() + LOSS_MS : 0 };
+  if (isPaused) lastLoss.until = 0;
+  return performance.now() < lastLoss.until ? lastLoss.text : null;
+}
+
 // A command whose steps have no caption, such as a dropped message, is described by its last step.
 export function showCaptions(state, film, isPaused) {
-  const { steps, captions } = film, said = captions.slice(-EARLIER_CAPTIONS - 1).map((caption) => captionText(film, caption)).reverse();
-  const since = state.command_step ?? Infinity, last = film.telling.at(-1);
-  const isUnsaid = isPaused && steps.number[last] >= since && !(steps.number[captions.at(-1)?.[0]] >= since);
+  const { steps } = film, since = state.command_step ?? Infinity, last = film.telling.at(-1);
+  const captions = [...film.captions.slice(-EARLIER_CAPTIONS - 1), ...redirectOfUser(state, film)].sort(([one], [other]) => other - one);
+  const said = captions.map((caption) => captionText(film, caption));
+  const isUnsaid = isPaused && steps.number[last] >= since && !(steps.number[captions[0]?.[0]] >= since);
   if (isUnsaid) said.unshift(headline(film, last));
-  const [now = state.actions ? 'Nothing notable has happened lately.' : 'All nodes have started.', ...earlier] = said;
+
+  const now = stayingCaption(film, isPaused) ?? said.shift() ?? (state.actions ? 'Nothing notable has happened lately.' : 'All nodes have started.');
   // A running cluster would keep a screen reader talking.
   byId('caption').setAttribute('aria-live', isPaused ? 'polite' : 'off');
   if (byId('caption').textContent !== now) byId('caption').textContent = now;
-  byId('earlier').replaceChildren(...earlier.slice(0, EARLIER_CAPTIONS).map((text) => element('li', text, { title: text })));
+  byId('earlier').replaceChildren(...said.slice(0, EARLIER_CAPTIONS).map((text) => element('li', text)));
 }
 
-export function showVerdicts({ algorithm, violation, held, not_checked: unchecked, differs, beyond, missing }, order) {
+export function showVerdicts({ algorithm, violation, held, not_checked: unchecked, differs, partition, beyond, missing }, order) {
   const verdict = violation ? `✗ ${violation.property}: ${judged(violation.story)}` : '';
   if (byId('verdict').textContent !== verdict) byId('verdict').textContent = verdict;
-  const warnings = [differs, beyond.length && `${algorithm} is not designed for ${beyond.join(' or ')}, so a violation need not be a bug`].filter(Boolean);
+  const warnings = [differs && `! ${differs}`, partition && `! This run has ${partition}`, caveat(algorithm, beyond)].filter(Boolean);
   byId('lights').replaceChildren(
-    ...warnings.map((text) => element('li', `! ${text}`, { className: 'warning' })),
+    ...warnings.map((text) => element('li', text, { className: 'warning' })),
     ...(violation ? [element('li', `✗ ${violation.property}`, { className: 'violated' })] : []),
     ...held.map((name) => element('li', `✓ ${name}`)),
     ...unchecked.map(([properties, reason]) => element('li', `? ${properties}: not checked: ${reason}`, { className: 'quiet' })),

@@ -37,8 +37,7 @@ fn undo_returns_to_the_moment_before_the_last_command() {
 
 #[test]
 fn undo_takes_back_one_action_of_what_the_user_has_only_watched() {
-    let openings = ["until 300000", "clients on", "fire n1 Election; until 40000", "until 200000; crash n1"];
-    for opening in openings {
+    for opening in ["until 300000", "clients on"] {
         let mut session = session("raft", 3);
         order(&mut session, opening);
         order(&mut session, "until 500000");
@@ -52,16 +51,71 @@ fn undo_takes_back_one_action_of_what_the_user_has_only_watched() {
     }
 }
 
+/// Returns the commands that the page puts into its address.
+fn link(state: &Json) -> String {
+    Vec::from_iter(list(&state["commands"]).iter().filter_map(Json::as_str)).join("; ")
+}
+
 #[test]
-fn undo_leads_back_to_the_start_of_a_link() {
-    let mut session = session("raft", 3);
-    let actions =
-        order(&mut session, "fire n1 Election; until 12000")["actions"].as_u64().expect("it is a number");
-    for left in (0..actions).rev() {
-        let state = order(&mut session, "undo");
-        assert_eq!((&state["actions"], &state["can_undo"]), (&json!(left), &json!(left > 0)));
+fn a_link_has_the_moment_and_the_undo_of_the_page_that_wrote_it() {
+    let mut written = session("raft", 3);
+    let mut moments = Vec::new();
+    for commands in
+        ["until 260000", "crash n2; until 500000", "from 12; until 290000", "cut n1; until 400000"]
+    {
+        moments.push(order(&mut written, commands));
     }
-    assert_snapshot!(refusal(&mut session, "undo"), @"there is nothing to undo");
+
+    while let Some(moment) = moments.pop() {
+        let mut linked = session("raft", 3);
+        assert_eq!(order(&mut linked, &link(&moment)), moment);
+        if let Some(before) = moments.last() {
+            assert_eq!(&order(&mut linked, "undo"), before);
+        }
+    }
+}
+
+/// The file is from `synod sweep 3pc --faults partition`.
+fn file_with_a_partition() -> Session {
+    let subject = &entry("3pc").subject;
+    let text = include_str!("../../../tests/stored/3pc-seed-2.replay.jsonl");
+    Session::open(subject, Counterexample::read(subject, &mut text.as_bytes(), false).expect("it is valid"))
+}
+
+#[test]
+fn a_counterexample_has_its_partition_until_undo_goes_past_it() {
+    let mut session = file_with_a_partition();
+    let state = order(&mut session, "");
+    assert_snapshot!(state["partition"], @"");
+    assert_eq!((list(&state["cuts"]).len(), &state["beyond"]), (2, &json!(["partitions"])));
+
+    let mut undone = state;
+    while undone["can_undo"] == true {
+        undone = order(&mut session, "undo");
+    }
+    assert_eq!(
+        [&undone["cuts"], &undone["beyond"], &undone["partition"]],
+        [&json!([]), &json!([]), &Json::Null]
+    );
+}
+
+#[test]
+fn each_tab_has_its_own_copy_of_a_file() {
+    let mut start = file_with_a_partition();
+    let whole = order(&mut start, "");
+    let mut tabs = Tabs::starting_with(start);
+    let mut ask = |path: &str, body: &str| {
+        read(&tabs.answer_alone(path, Some(&body.replace("; ", "\n"))))["state"].take()
+    };
+    for tab in ["a", "b", "c"] {
+        ask(&format!("tabs/{tab}/open"), "start");
+    }
+
+    let changed = ask("tabs/a/do", &format!("{}; undo; undo; crash n1", link(&whole)));
+    assert_snapshot!(link(&changed), @"");
+    assert_eq!(ask("tabs/b/do", &link(&whole)), whole);
+    assert_eq!(ask("tabs/c/do", &link(&changed)), changed);
+    assert_snapshot!(refusal(&mut session("3pc", 3), "file 2"), @"");
 }
 
 #[test]

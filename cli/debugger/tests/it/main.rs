@@ -1,9 +1,11 @@
 //! Tests the interactive debugger by sending it the commands that its web page sends.
 //!
 //! Times are in microseconds.
+use std::collections::BTreeMap;
+
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
-use synod_cli_debugger::{Answer, Session};
+use synod_cli_debugger::{Answer, Session, Tabs};
 use synod_lab::{ALGORITHMS, Counterexample, Entry};
 
 mod captions;
@@ -95,17 +97,25 @@ fn every_algorithm_runs_under_the_clock_and_its_export_replays() {
 fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
     for entry in ALGORITHMS {
         let mut session = session(entry.name(), entry.subject.min_nodes.max(3));
-        let examples = order(&mut session, "")["examples"].as_str().expect("there are some").to_owned();
-        for example in examples.split(", ") {
+        let state = order(&mut session, "");
+        let examples = Vec::from_iter(list(&state["examples"]).iter().filter_map(Json::as_str));
+        for example in &examples {
             read(&session.order(&format!("ask n2 {example}")));
         }
         if entry.name() == "2pc" {
-            insta::allow_duplicates! {
-                assert_snapshot!(refusal(&mut session, "ask n2 x=1"), @"write another value, because this request cannot be checked: `promise()` maps the calls to an invalid history: line 4: 1 is appended to 0 again, after line 1; append a value to a key only once, or the checker cannot tell which append was read");
-            }
+            let error = refusal(&mut session, "ask n2 x=1");
+            assert_eq!(error, "the checker needs each value to be written only once: write another value");
         }
-        let error = refusal(&mut session, "ask n2 what?");
-        assert_eq!(error, format!("“what?” is not a request of {}; examples: {examples}", entry.name()));
+
+        let first = examples[0];
+        for mistyped in ["what?".to_owned(), format!("{first};"), format!("{first} {first}")] {
+            let error = refusal(&mut session, &format!("ask n2 {mistyped}"));
+            let expected = format!(
+                "“{mistyped}” is not a request of {}; send one at a time, such as “{first}”",
+                entry.name()
+            );
+            assert!(error.starts_with(&expected), "{error}");
+        }
     }
 }
 
@@ -175,17 +185,30 @@ fn what_cannot_happen_changes_nothing() {
 fn faults_that_an_algorithm_does_not_tolerate_are_named() {
     let beyond = |name: &str, commands: &str| order(&mut session(name, 3), commands)["beyond"].take();
     assert_eq!(beyond("raft", "crash n1; cut n2"), json!([]));
-    assert_eq!(beyond("3pc", "crash n1; cut n2 n3"), json!(["lost messages"]));
+    assert_eq!(beyond("3pc", "crash n1; cut n2 n3"), json!(["partitions"]));
+    assert_eq!(beyond("3pc", "ask n2 x=1; drop Prepare n2 n1"), json!(["lost messages"]));
     assert_eq!(beyond("3pc", "ask n2 x=1, y=1; crash n1; crash n3; until 50000"), json!([]));
     assert_eq!(beyond("supervisor", r#"act {"crash":{"node":2}}"#), json!(["crashes"]));
     assert_eq!(beyond("supervisor", "crash n2"), json!(["crashes"]));
     assert_eq!(beyond("chain", "crash n3"), json!(["a crash of n3"]));
 }
 
+#[test]
+fn a_lost_message_has_its_cause() {
+    let mut session = session("raft", 4);
+    order(&mut session, "cut n1 n2; crash n3; fire n1 Election; drop PreVote n1 n4; until 20000");
+
+    // A packet has its receiver's lane in column 1, and its outcome in column 7.
+    let page = read(&session.get("state"));
+    let outcomes: BTreeMap<_, _> = list(&page["film"][5]).iter().map(|it| (it[1].as_u64(), &it[7])).collect();
+    let [lost, cut_off, down] = [2, 3, 4];
+    assert_eq!(Vec::from_iter(outcomes.into_values()), [cut_off, down, lost]);
+}
+
 /// The modules of the page become one script.
 #[test]
 fn no_two_modules_declare_the_same_name() {
-    let page = String::from_utf8(session("raft", 3).get("").body).expect("it is text");
+    let page = String::from_utf8(Tabs::default().answer_alone("", None).body).expect("it is text");
     assert!(page.contains("\nclass Debugger"));
     assert_eq!(synod_film::page::declared_twice(&page), None);
 }

@@ -163,7 +163,7 @@ fn serve(args: &LearnArgs, root: PathBuf, target: Target) -> Result<Exit, Failur
         open_browser(&url);
     }
     let mut site = Site::new(root, playground).with_answers(args.answers);
-    server.serve_with(&mut |path, body| site.answer(path, body));
+    server.serve_with(&mut |asked| site.answer(asked.path, asked.query, asked.body));
     Ok(Exit::Holds)
 }
 

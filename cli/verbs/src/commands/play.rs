@@ -13,7 +13,6 @@ use synod_cli_lessons::{FOLDER, Lesson, Link, Playground};
 use synod_lab_core::{
     Counterexample, Subject,
     counterexample::{
-        Schedule,
         file::{ReplayFileError, algorithm_of},
         replay::Until,
     },
@@ -101,8 +100,11 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
     } else if Lesson::is_file(file) {
         refuse_options(args, "lesson file")?;
         playground.add(file).map_err(usage)?
+    } else if let Some(entry) = algorithms::find(&args.what) {
+        let nodes = size_of_new_cluster(args, &entry.subject)?;
+        playground.new_cluster(entry.name(), nodes, args.seed.unwrap_or(1), &args.set).map_err(usage)?
     } else {
-        playground.session = Some(session(args)?);
+        playground.tabs.start = Some(session(args)?);
         String::new()
     };
     drop(watch);
@@ -110,7 +112,7 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
     let server = listen(args.port)?;
     let url = server.url() + &fragment;
     println!("the stage: {url}\n\nOpen this interactive debugger in a browser. Ctrl-C ends it.");
-    server.serve_with(&mut |path, body| playground.answer(path, body));
+    server.serve_with(&mut |asked| playground.answer(asked.path, asked.body));
     Ok(Exit::Holds)
 }
 
@@ -136,18 +138,30 @@ fn refuse_options(args: &PlayArgs, what: &str) -> Result<(), Failure> {
     }
 }
 
-/// Opens a new cluster of an algorithm, or the run in a file.
+fn size_of_new_cluster(args: &PlayArgs, subject: &Subject) -> Result<u32, Failure> {
+    let usage = |why: String| Failure::usage(anyhow::anyhow!(why));
+    if args.step.is_some() {
+        return Err(usage(
+            "--step: nothing has happened yet; name an HTML timeline or a replay file".to_owned(),
+        ));
+    }
+
+    let nodes = args.nodes.unwrap_or(subject.min_nodes.max(3));
+    if nodes < subject.min_nodes {
+        return Err(usage(format!("--nodes {nodes}: {} needs at least {}", subject.name, subject.min_nodes)));
+    }
+    let node = (subject.default_node_settings)(&Config { nodes, ..Config::new(0) });
+    (subject.validate_node_settings)(&node, nodes).map_err(|why| usage(format!("--nodes {nodes}: {why}")))?;
+    Ok(nodes)
+}
+
+/// Opens the run in a file.
 fn session(args: &PlayArgs) -> Result<Session, Failure> {
     let (subject, mut played, differs) = subject_and_beginning(args)?;
     if args.seed.is_some() || !args.set.is_empty() {
-        if algorithms::find(&args.what).is_none() {
-            return Err(Failure::usage(anyhow::anyhow!(
-                "--seed and --set need an algorithm: a file has the seed and the settings of its run"
-            )));
-        }
-        let set: Vec<&str> = args.set.iter().map(String::as_str).collect();
-        return Session::new(subject, played.nodes, args.seed.unwrap_or(1), &set)
-            .map_err(|why| Failure::usage(anyhow::anyhow!(why)));
+        return Err(Failure::usage(anyhow::anyhow!(
+            "--seed and --set need an algorithm: a file has the seed and the settings of its run"
+        )));
     }
 
     let mut warning = String::new();
@@ -174,28 +188,6 @@ fn subject_and_beginning(
     args: &PlayArgs,
 ) -> Result<(&'static Subject, Counterexample, Option<String>), Failure> {
     let usage = |why: String| Failure::usage(anyhow::anyhow!(why));
-    if let Some(entry) = algorithms::find(&args.what) {
-        if args.step.is_some() {
-            return Err(usage(
-                "--step: nothing has happened yet; name an HTML timeline or a replay file".to_owned(),
-            ));
-        }
-        let subject = &entry.subject;
-        let nodes = args.nodes.unwrap_or(subject.min_nodes.max(3));
-        if nodes < subject.min_nodes {
-            return Err(usage(format!(
-                "--nodes {nodes}: {} needs at least {}",
-                subject.name, subject.min_nodes
-            )));
-        }
-        let node = (subject.default_node_settings)(&Config { nodes, ..Config::new(0) });
-        (subject.validate_node_settings)(&node, nodes)
-            .map_err(|why| usage(format!("--nodes {nodes}: {why}")))?;
-        let no_actions = Schedule::Actions(Vec::new());
-        let run = Counterexample::without_violation(Counterexample::BY_HAND, nodes, node, no_actions);
-        return Ok((subject, run, None));
-    }
-
     let file = Path::new(&args.what);
     if !file.exists() {
         let names: Vec<_> = algorithms::all().iter().map(|entry| entry.name()).collect();

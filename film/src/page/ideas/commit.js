@@ -49,15 +49,17 @@ function commitAcceptors(happened, participant) {
 }
 
 function commitNotes(moment) {
-  const { txn, coordinator, participants, happened } = followedCommit(moment);
+  const { txn, coordinator, participants, voteOf, happened } = followedCommit(moment);
   if (!txn) return ['No transaction in sight. A request begins one.'];
   const doubting = participants.filter((node) => node.isUp && node.rank === 'waits' && node.epoch === txn).map((node) => node.id);
+  // A vote is on the disk, so a node that went down in doubt will be in doubt again.
+  const waitingDown = participants.filter((node) => !node.isUp && !node.hasLostRecords && voteOf(node)?.status === 'pending' && node.id !== coordinator).map((node) => node.id);
   const find = (...names) => happened.find(({ name }) => names.includes(name));
   const [decided, takeover] = [find('Decided'), find('TookOver', 'StartedBallot')];
   const isGone = coordinator && !moment.nodes[coordinator - 1].isUp;
   return [
     [isGone && `n${coordinator} is down.`, takeover && `n${takeover.node} took over.`, decided && `n${decided.node} decided: ${decided.decision}.`].filter(Boolean).join(' '),
-    doubting.length > 0 && `In doubt, with locks held: ${nodeList(doubting)}.`,
+    [doubting.length > 0 && `In doubt, with locks held: ${nodeList(doubting)}.`, waitingDown.length > 0 && `Down, prepared: ${nodeList(waitingDown)}.`].filter(Boolean).join(' '),
   ];
 }
 

@@ -1,5 +1,5 @@
 // Replicated data types: which replicas have the same updates, and in which elements their states differ.
-import { drawNodeTable, oncePerMoment, rowTexts } from './table.js';
+import { drawNodeTable, nodeList, oncePerMoment, rowTexts } from './table.js';
 
 const crdtElements = (node) => Object.keys(node.rows).flatMap((row) => rowTexts(node, row).map((text) => (row === 'tags' ? text : `${row} ${text}`)));
 
@@ -12,10 +12,17 @@ const crdtVersions = oncePerMoment(({ nodes }) => {
   return { vectors, distinct: [...new Set(vectors.filter((_, place) => nodes[place].isUp))] };
 });
 
+// Returns the replicas that are down with an update which no live replica has.
+function crdtStranded({ nodes }) {
+  const liveCount = (of) => Math.max(0, ...nodes.filter(({ isUp }) => isUp).map(({ view }) => new Map(view.updates).get(of) ?? 0));
+  return nodes.filter(({ isUp, view }) => !isUp && view?.updates.some(([of, count]) => count > liveCount(of)));
+}
+
 function crdtSentence(moment) {
-  const { distinct } = crdtVersions(moment);
-  if (distinct.length > 1) return `Diverged: the live replicas have ${distinct.length} different sets of updates.`;
+  const { distinct } = crdtVersions(moment), stranded = crdtStranded(moment);
   if (!distinct.length) return 'All replicas are down.';
+  if (stranded.length) return `${nodeList(stranded.map(({ id }) => id))} went down with an update that no live replica has.`;
+  if (distinct.length > 1) return `Diverged: the live replicas have ${distinct.length} different sets of updates.`;
   return /[1-9]/.test(distinct[0]) ? 'Converged: the live replicas have the same updates.' : 'No update yet. Any replica takes a request by itself.';
 }
 

@@ -69,6 +69,7 @@ function siteScene(pen, moment, at) {
     const { inner, tone } = SITE_LOOKS[state];
     pen.text([[150, 290, 415][place], 14], `${inner}: ${states.filter((it) => it === state).length} ${state}`, { tone, size: 14, isBold: true });
   });
+  if (states.length < moment.nodes.length) pen.text([415, 32], `and ${moment.nodes.length - states.length} down`, { tone: 'bad', size: 14 });
   // Older infections would cover the grid with arrows.
   const infections = epidemicOf(moment).infections.slice(-3).filter((it) => at(it.from));
   if (infections.length) pen.text([WIDTH / 2, HEIGHT - 8], 'Arrows: the latest infections. Dashed: by anti-entropy.', { tone: 'quiet', size: 14 });

@@ -36,9 +36,9 @@ function lastPaxosProposal(moment) {
   return moment.nodes.some((node) => paxosBallot(node.view?.promised)) ? null : 'No ballot yet. A request makes a server propose its value.';
 }
 
-// A node that is down may have lost its last vote, so it does not count.
+// The vote of a node that is down is on its disk, unless its crash has lost records.
 function paxosQuorum({ nodes, settings }) {
-  const votes = Map.groupBy(nodes.filter((node) => node.isUp && node.view.voted), (node) => paxosBallot(node.view.voted));
+  const votes = Map.groupBy(nodes.filter((node) => !node.hasLostRecords && node.view?.voted), (node) => paxosBallot(node.view.voted));
   const [ballot, voters] = [...votes].find(([, some]) => some.length >= settings?.quorums.phase_2) ?? [];
   return ballot && `A quorum has voted in ${ballot}: ${nodeList(voters.map((node) => node.id))}.`;
 }

@@ -48,8 +48,8 @@ export function drawLogs(pen, moment, { title, nodes: all = moment.nodes, row = 
         pen.text([centre, middle - 8], (of ?? '').replace(/^ballot /, ''), { tone, on, size: 14, room: width - 8 });
         pen.text([centre, middle + 8], text, { tone: on === 'strong' ? tone : 'ink', on, size: 14, isBold: true, room: width - 8 });
       }
-      // A red corner marks the place of an entry that was overwritten or lost.
-      if (gone) pen.path(`M${x(number) + width - 16},${y - 1}h13v13Z`, { tone: 'bad', fill: 'strong', width: 0 });
+      // A red corner marks the place of an entry that was overwritten or lost. Its edge sets it off from a reddish cell.
+      if (gone) pen.path(`M${x(number) + width - 19},${y - 1}h16v16Z`, { tone: 'bad', fill: 'strong', width: 2.5 }).setAttribute('stroke', pen.colors.paper);
     }
     return undefined;
   });

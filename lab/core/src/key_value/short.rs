@@ -41,24 +41,39 @@ pub fn parse_request(text: &str) -> Result<Command, String> {
 }
 
 fn parse(text: &str) -> Option<Command> {
-    let unquoted = |text: &str| text.trim().trim_matches('"').to_owned();
-    let value = |text: &str| text.trim().parse().map_or_else(|_| Value::Text(unquoted(text)), Value::Number);
     // `key=value` is a put, and `key+=text` is an append.
     if let Some((left, right)) = text.split_once('=') {
         return Some(match left.strip_suffix('+') {
-            _ if right.trim().is_empty() || right.contains('=') => return None,
-            Some(left) => Command::Append { key: key(left)?, text: unquoted(right) },
-            None => Command::Put { key: key(left)?, value: value(right) },
+            Some(left) => Command::Append { key: key(left)?, text: unquoted(right)? },
+            None => Command::Put { key: key(left)?, value: value(right)? },
         });
     }
     Some(match text.split_whitespace().collect::<Vec<_>>()[..] {
         [name] | ["get", name] => Command::Get { key: key(name)? },
         ["delete", name] => Command::Delete { key: key(name)? },
-        ["put", name, to] => Command::Put { key: key(name)?, value: value(to) },
-        ["append", name, text] => Command::Append { key: key(name)?, text: unquoted(text) },
-        ["cas", name, from, to] => Command::Cas { key: key(name)?, from: value(from), to: value(to) },
+        ["put", name, to] => Command::Put { key: key(name)?, value: value(to)? },
+        ["append", name, text] => Command::Append { key: key(name)?, text: unquoted(text)? },
+        ["cas", name, from, to] => Command::Cas { key: key(name)?, from: value(from)?, to: value(to)? },
         _ => return None,
     })
+}
+
+fn value(text: &str) -> Option<Value> {
+    match text.trim().parse() {
+        Ok(number) => Some(Value::Number(number)),
+        Err(_) => unquoted(text).map(Value::Text),
+    }
+}
+
+/// Reads a text in quotes, or a single word. Anything else is probably two requests, or a slip.
+fn unquoted(text: &str) -> Option<String> {
+    let text = text.trim();
+    if let Some(inside) = text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+        return (!inside.contains('"')).then(|| inside.to_owned());
+    }
+
+    let is_separator = |letter: char| letter.is_whitespace() || ",;=\"".contains(letter);
+    (!text.is_empty() && !text.contains(is_separator)).then(|| text.to_owned())
 }
 
 #[cfg(test)]
@@ -73,7 +88,10 @@ mod tests {
         for text in ["x = 1", "put 0 1", "k0=1"] {
             assert_eq!(parse_request(text), Ok(Command::Put { key: 0, value: Value::Number(1) }), "{text}");
         }
-        for text in ["", "x=", "=1", "w=1", "x==1", "x=1, y=2", "get", "k99999999999999999999=1"] {
+        for text in ["", "x=", "=1", "w=1", "x==1", "x=1, y=2", "get", "k99999999999999999999=1"]
+            .into_iter()
+            .chain(["x=1, get x", "x=1 get x", "x=1;", "y+=a b", "put x 1,", "x=\"a", "x=\"a\", y=\"b\""])
+        {
             assert_eq!(parse_request(text), Err(EXAMPLES.to_owned()), "{text}");
         }
     }

@@ -1,14 +1,15 @@
 // Chooses what the debugger runs, and keeps that in the address. `synod play`, `synod learn` and the playground differ only in the engine.
 //
 // An engine has `open(run)` and `ask(path, lines)`, which resolve to { ok, text }. It gets the session's `commands`, to recover with.
-// The catalog lists the algorithms and lessons. With `has_session`, the engine has a run for an address without a fragment.
+// The catalog lists the algorithms and lessons. With `start`, the engine has a run of its own, such as that of a file.
+import { paced } from '../../../../../film/src/page/pace.js';
 import { byId, element, labelled } from '../controls.js';
 import { Debugger } from '../debugger.js';
 import { readAddress, writeAddress } from './address.js';
 import { commandsBefore, performStep, showLesson } from './lesson.js';
 
-// Browsers refuse to change the address many times a second.
-const ADDRESS_MS = 400;
+// While the clock runs, the address follows at this interval.
+const ADDRESS_MS = 500;
 
 function fromCatalog(list, name, what) {
   const found = list.find((it) => it.name === name);
@@ -21,6 +22,7 @@ export class Chooser {
   constructor(engine, catalog) {
     // `turn` counts the openings, so that the work of an earlier one stops.
     Object.assign(this, { engine, catalog, opened: null, turn: 0, addressing: null, isPerforming: false, isChoosing: false, isReturning: false });
+    const keepAddressNow = paced(() => this.keepAddress());
     this.session = new Debugger(async (path, lines) => {
       const answer = await engine.ask(path, lines);
       if (answer?.isFatal) {
@@ -31,17 +33,23 @@ export class Chooser {
       return answer;
     }, (state) => {
       engine.commands = state.commands;
-      this.addressing ??= setTimeout(() => this.keepAddress(), ADDRESS_MS);
+      if (this.session.isRunning) this.addressing ??= setTimeout(() => this.keepAddress(), ADDRESS_MS);
+      else keepAddressNow();
     });
   }
 
   // Opens what the address says, now and after each change of it.
   start() {
     if (this.catalog.algorithm.length) this.offerChoice();
-    const follow = () => {
+    byId('copy').onclick = () => this.copyLink();
+    const follow = async () => {
       const { hash } = location;
+      // The run that is still open must not write its address over this one.
+      this.isChoosing = true;
+      const mine = ++this.turn, isOpen = await this.open(() => readAddress(hash), mine);
+      if (mine !== this.turn) return;
       this.isChoosing = false;
-      return this.open(() => readAddress(hash));
+      if (isOpen) this.keepAddress();
     };
     addEventListener('hashchange', follow);
     return follow();
@@ -56,13 +64,14 @@ export class Chooser {
   address() {
     const { algorithm, nodes, seed, set, lesson } = this.opened, { commands } = this.session.state;
     const done = commands.length ? commands : 'until 0';
-    if (!lesson) return writeAddress({ algorithm: algorithm.name, nodes, seed, set, do: done });
+    if (!lesson) return writeAddress({ algorithm: algorithm?.name, nodes, seed, set, do: done });
     return writeAddress({ ...this.place(), do: this.followsLesson() ? null : done });
   }
 
   keepAddress() {
+    clearTimeout(this.addressing);
     this.addressing = null;
-    if (this.opened?.algorithm && !this.isPerforming && !this.isChoosing) history.replaceState(null, '', this.address());
+    if (this.opened && !this.isPerforming && !this.isChoosing) history.replaceState(null, '', this.address());
   }
 
   // The session joins the commands that only run the clock, and a violation stops it early.
@@ -72,11 +81,11 @@ export class Chooser {
     return acts(commands) === acts(wanted) && (Boolean(ended) || commands.at(-1) === wanted.at(-1));
   }
 
-  // Fills in what an address leaves out. The engine's own run has no `algorithm`, because no address can describe it.
+  // Fills in what an address leaves out. The engine's own run has no `algorithm`, and its address has only commands.
   resolve(wanted) {
-    const { algorithm: algorithms, has_session: hasSession } = this.catalog;
+    const { algorithm: algorithms, start } = this.catalog;
     if (wanted.lesson || wanted.guide) return this.resolveLesson(wanted);
-    if (!algorithms.length || (hasSession && !Object.keys(wanted).length)) return { commands: [] };
+    if (start && !wanted.algorithm) return wanted.do ? { commands: wanted.do } : start;
     const algorithm = fromCatalog(algorithms, wanted.algorithm ?? algorithms[0].name, 'algorithm');
     const commands = wanted.do ?? (algorithm.clients ? ['clients on'] : []);
     // A link to a run must not depend on today's defaults.
@@ -89,7 +98,8 @@ export class Chooser {
     const lesson = fromCatalog(lessons, wanted.lesson ?? wanted.guide, wanted.lesson ? 'lesson' : 'guided run');
     const at = Math.max(0, Math.min(lesson.step.length, Math.floor(Number(wanted.at)) || 0));
     const tried = lesson.outcome[wanted.try - 1], isCorrect = wanted.code === 'correct';
-    const chapter = manual?.chapters.find((it) => it.slice(0, 3) === lesson.name.slice(0, 3))?.replace(/md$/, manual.extension);
+    const week = lesson.chapter ?? parseInt(lesson.name, 10);
+    const chapter = manual?.chapters.find((it) => parseInt(it, 10) === week)?.replace(/md$/, manual.extension);
     return {
       lesson, at, isCorrect,
       outcome: tried ? Number(wanted.try) : null,
@@ -141,9 +151,9 @@ export class Chooser {
     const played = run.commands.length ? await engine.ask('do', run.commands.join('\n')) : first;
     this.opened = run;
     session.begin(played.ok ? played.text : (await engine.ask('state')).text);
-    const { ended, violation, told } = session.state;
-    if (run.algorithm) session.tell(played.ok ? (violation ? '' : ended) : `The actions stop here: ${played.text}`, true);
-    else session.tell(told);
+    const { ended, violation } = session.state;
+    if (run.told) session.tell(run.told);
+    else session.tell(played.ok ? (violation ? '' : ended) : `The actions stop here: ${played.text}`, true);
     byId('broken').hidden = true;
     if (mine === this.turn) this.showChoice();
     if (run.runs && mine === this.turn && !matchMedia('(prefers-reduced-motion: reduce)').matches) session.run();
@@ -192,7 +202,7 @@ export class Chooser {
       byId('algorithm').value = lesson ? `${Object.keys(this.place())[0]}=${lesson.name}` : `algorithm=${state.algorithm}`;
       const numbers = { size: state.nodes, seed: seed ?? state.seed ?? '' };
       for (const [id, value] of Object.entries(numbers)) Object.assign(byId(id), { value, disabled: Boolean(lesson) || !algorithm });
-      byId('copy').hidden = byId('again').hidden = !algorithm;
+      byId('again').hidden = !algorithm;
     }
     if (lesson) return showLesson(introduction, this.opened, { next: () => this.nextStep(), go: (changes) => this.go(changes), switchCode: () => this.switchCode() });
     Object.assign(introduction, { className: '' }).replaceChildren(...algorithm?.try ? [element('p', `Try this: ${algorithm.try}`)] : []);
@@ -215,7 +225,6 @@ export class Chooser {
     const number = (id, min) => element('input', '', { id, type: 'number', min, onchange: again });
     byId('chooser').append(list, labelled(number('size', 1), 'nodes '), labelled(number('seed', 0), 'seed '), element('button', 'start again', { id: 'again', onclick: again }));
     if (manual) byId('chooser').append(element('a', 'manual', { href: `../docs/playground.${manual.extension}` }));
-    byId('sharing').append(element('button', 'copy link', { id: 'copy', title: 'pause, and copy the address of this moment', onclick: () => this.copyLink() }));
   }
 
   async copyLink() {

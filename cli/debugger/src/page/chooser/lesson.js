@@ -62,8 +62,13 @@ export async function performStep(session, commands, isWanted) {
     if (!isWanted()) return false;
     if (session.state.ended) return true;
     const time = Number(/^until (\d+)$/.exec(command)?.[1]);
-    if (time) await session.run(time);
-    else await session.order(command).then(() => new Promise((done) => { setTimeout(done, COMMAND_MS); }));
+    if (time) {
+      await session.run(time);
+    } else {
+      // A remark on a command, such as that the clock skips, is for someone who gave it.
+      if (await session.order(command)) session.tell('');
+      await new Promise((done) => { setTimeout(done, COMMAND_MS); });
+    }
     if (session.now < time && !session.state.ended) return false;
   }
   return true;

@@ -15,18 +15,18 @@ async function askProgram(path, body) {
 
 export class ProgramEngine {
   constructor() {
-    Object.assign(this, { tab: `tabs/${Math.random().toString(36).slice(2)}/`, folder: '', recording: null, commands: [] });
+    Object.assign(this, { tab: `tabs/${Math.random().toString(36).slice(2)}/`, recording: null, commands: [] });
     // The user may have ended the program in another window.
     addEventListener('focus', () => askProgram('alive'));
   }
 
-  // Without an algorithm, this shows the session that the program was started with.
+  // Without an algorithm, the tab gets a copy of the cluster that the program was started with.
   async open({ algorithm, nodes, seed, set, lesson, mutant }) {
-    const recording = mutant ? await Recording.load(lesson.name) : null, setup = algorithm && [algorithm.name, nodes, seed, ...set].join('\n');
-    const answer = recording?.ask('state') ?? await (setup ? askProgram(`${this.tab}open`, setup) : askProgram('state'));
+    const recording = mutant ? await Recording.load(lesson.name) : null, setup = algorithm ? [algorithm.name, nodes, seed, ...set].join('\n') : 'start';
+    const answer = recording?.ask('state') ?? await askProgram(`${this.tab}open`, setup);
     if (!answer) throw new Error('Synod has ended');
     if (answer.ok) {
-      Object.assign(this, { recording, setup, folder: setup ? this.tab : '', commands: [] });
+      Object.assign(this, { recording, setup, commands: [] });
       document.body.classList.toggle('recorded', Boolean(recording));
     }
     return answer;
@@ -34,7 +34,7 @@ export class ProgramEngine {
 
   async ask(path, lines) {
     if (this.recording) return this.recording.ask(path, lines);
-    const answer = await askProgram(this.folder + path, lines);
+    const answer = await askProgram(this.tab + path, lines);
     if (answer?.status !== 410) return answer;
     // The program has dropped this session to make room for those of other tabs.
     await askProgram(`${this.tab}open`, this.setup);
