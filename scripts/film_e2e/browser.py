@@ -19,7 +19,7 @@ FLAGS = (
     "--hide-scrollbars",
     "--disable-background-networking",
 )
-KEY_CODES = {"Tab": 9, "Enter": 13}
+KEY_CODES = {"Tab": 9, "Enter": 13, " ": 32, "PageDown": 34, "End": 35, "ArrowDown": 40}
 
 
 class Missing(Exception):
@@ -33,7 +33,7 @@ class Wrong(Exception):
 class Browser:
     """One browser with one tab. What the page complains of is in `complaints`."""
 
-    def __init__(self, profile: Path, width: int = 1440, height: int = 900) -> None:
+    def __init__(self, profile: Path, width: int = 1280, height: int = 800) -> None:
         found = [path for name in NAMES if (path := shutil.which(name))]
         if not found:
             raise Missing(f"none of {', '.join(NAMES)} is installed; on Debian: apt-get install chromium")
@@ -52,6 +52,7 @@ class Browser:
         )
         os.close(orders)
         os.close(answers)
+        self._profile = profile
         self._text = b""
         self._number = 0
         self._session: str | None = None
@@ -75,6 +76,10 @@ class Browser:
             self._process.kill()
             self._process.wait()
         os.close(self._answers)
+
+    def another(self) -> Browser:
+        """Starts a second browser, which stands for another tab or another person."""
+        return Browser(self._profile.with_name(f"{self._profile.name}-another"))
 
     def call(self, method: str, **params: object) -> Any:
         self._number += 1
@@ -145,9 +150,9 @@ class Browser:
             self.call("Input.dispatchKeyEvent", type="keyDown", key=key, windowsVirtualKeyCode=code, **text)
             self.call("Input.dispatchKeyEvent", type="keyUp", key=key)
 
-    def click(self, x: float, y: float) -> None:
+    def click(self, x: float, y: float, count: int = 1) -> None:
         for kind in ("mousePressed", "mouseReleased"):
-            self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+            self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count)
 
     def tap(self, x: float, y: float) -> None:
         self.call("Input.dispatchTouchEvent", type="touchStart", touchPoints=[{"x": x, "y": y}])

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from urllib.parse import unquote_plus
 
 from film_e2e.browser import Browser, Wrong
 
@@ -14,6 +15,7 @@ MOST_SECONDS = 90
 DRAWN = "document.documentElement.dataset.drawn"
 FRAME = "document.getElementById('film')"
 FILM = f"{FRAME}.contentDocument"
+LAPTOP, PHONE = (1280, 800), (390, 844)
 
 
 class Quiet(SimpleHTTPRequestHandler):
@@ -52,6 +54,20 @@ def visit(browser: Browser, address: str) -> None:
         "document.documentElement?.dataset.ready !== undefined || document.getElementById('broken')?.hidden === false"
     )
     wait(browser, is_there, f"{address} is not drawn.")
+
+
+def both_sizes(browser: Browser) -> Iterator[str]:
+    """Yields at the top of the page, first on a phone and then on a laptop."""
+    for width, height in (PHONE, LAPTOP):
+        resize(browser, width, height)
+        browser.ask("scrollTo(0, 0)")
+        yield f"at {width} x {height}"
+
+
+def commands(browser: Browser) -> list[str]:
+    """Returns the commands that the page has in its address."""
+    listed: str = browser.ask("/[#&]do=([^&]*)/.exec(location.hash)?.[1] ?? ''")
+    return [unquote_plus(it) for it in listed.split(",")]
 
 
 def find(selector: str) -> str:

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
-from urllib.parse import parse_qs
+from urllib.parse import parse_qs, parse_qsl, quote_plus
 
 from film_e2e.browser import Browser, Missing, Wrong
 from film_e2e.debugger import press, resize, visit
@@ -67,31 +67,41 @@ def playing(program: list[str], cluster: Cluster) -> Iterator[str]:
             child.terminate()
 
 
-def state_after(address: str, commands: str | None = None) -> Any:
+def state_after(address: str, commands: list[str]) -> Any:
+    """Returns the state of a new session of the cluster in this address, after these commands."""
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with direct.open(address + "do", commands.encode()) if commands else direct.open(address + "state") as answer:
+    page, _, fragment = address.partition("#")
+    parts = dict(parse_qsl(fragment))
+    setup = [parts["algorithm"], parts["nodes"], parts["seed"], *filter(None, parts.get("set", "").split(","))]
+    direct.open(f"{page}tabs/test/open", "\n".join(setup).encode()).close()
+    with direct.open(f"{page}tabs/test/do", "\n".join(commands).encode()) as answer:
         return json.load(answer)["state"]
+
+
+def visit_after(browser: Browser, address: str, commands: list[str]) -> None:
+    visit(browser, ",".join([address, *map(quote_plus, commands)]))
 
 
 def moments(browser: Browser, address: str, cluster: Cluster) -> Iterator[None]:
     """Leads the page through a run, and yields whenever it shows a new moment."""
+    done: list[str] = []
     visit(browser, address)
     yield
     for number, command in enumerate(COMMANDS):
-        state = state_after(address)
+        state = state_after(address, done)
         # These faults are beyond what some algorithms tolerate.
         if state["ended"]:
             return
-        state_after(address, f"{command.format(last=cluster.nodes)}\nuntil {state['now'] + PAUSE_US}".strip())
+        done += [*command.format(last=cluster.nodes).splitlines(), f"until {state['now'] + PAUSE_US}"]
+        visit_after(browser, address, done)
         scheme = {"name": "prefers-color-scheme", "value": ("light", "dark")[number % 2]}
         browser.call("Emulation.setEmulatedMedia", features=[scheme])
         for _ in range(STEPS):
             # The page would log a refused step as an error.
-            state = state_after(address)
-            if state["ended"] or state["next"] is None:
-                visit(browser, address)
-            else:
+            state = state_after(address, done)
+            if not state["ended"] and state["next"] is not None:
                 press(browser, "s")
+                done.append("step")
             yield
 
 
@@ -123,9 +133,9 @@ def check_labels(browser: Browser, program: list[str]) -> None:
 def check_obstacles(browser: Browser, program: list[str]) -> None:
     """Shortly before they are due, a message on a cut link stands at the cut, and one for a crashed node is a cross too."""
     with playing(program, Cluster("raft", 4)) as address:
-        state = state_after(address, "cut n1 n2\ncrash n3\nfire n1 Election")
-        state_after(address, f"until {min(it['due'] for it in state['flights']) - 100}")
-        visit(browser, address)
+        faults = ["cut n1 n2", "crash n3", "fire n1 Election"]
+        due = min(it["due"] for it in state_after(address, faults)["flights"])
+        visit_after(browser, address, [*faults, f"until {due - 100}"])
         # Each message becomes its obstacle, whether it has a dot, and its share of the way from n1 to n2.
         drawn = browser.ask(
             "(() => { const middle = (it) => { const box = it.getBBox(); return box.y + box.height / 2; };"

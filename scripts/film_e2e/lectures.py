@@ -4,14 +4,14 @@ import re
 from collections.abc import Callable
 
 from film_e2e.browser import Browser
-from film_e2e.readings import Reading, frame, look, require, step, text
+from film_e2e.readings import Reading, focus_lanes, frame, look, require, step, text
 
 
 def cells(browser: Browser, node: str, page: str = "document") -> list[str]:
     """The cells of a node, each as its status and its text: `pending x=1`."""
     frame(browser)
     found: list[str] = browser.ask(
-        f"[...{page}.querySelectorAll(\"#rows [data-node='{node}'] > .row .cell:not(.none)\")]"
+        f"[...{page}.querySelectorAll(\"#rows [data-node='{node}'] .beside .cell:not(.none)\")]"
         ".map((it) => `${it.classList[1]} ${it.lastChild.textContent}`)"
     )
     return found
@@ -37,13 +37,13 @@ def check_raft(browser: Browser) -> None:
     require(cells(browser, leader)[-1] == "pending no-op", "the new leader's first entry is not shown as open")
     until_caption(browser, f"{leader} commits")
     require("committed no-op" in cells(browser, leader)[1:], "the entry is not shown as committed")
-    # A key works after a click on a button or in the transcript, which have keys of their own.
-    for clicked, key in (("closer", " "), ("transcript-title", "c"), ("transcript", "End")):
-        browser.click_on(f"document.getElementById('{clicked}')")
-        before = (step(browser), text(browser, "#play"))
-        browser.press(key)
-        require((step(browser), text(browser, "#play")) != before, f"{key!r} does nothing after a click on {clicked}")
-        browser.press(*([" "] if key == " " else []))
+    # A presenter's remote control works after a click on a button.
+    browser.click_on("document.getElementById('on')")
+    before = step(browser)
+    browser.press("PageDown")
+    require(step(browser) > before, "PageDown does nothing after a click")
+    focus_lanes(browser)
+    browser.press("End")
     logs = [[cell.split(" ", 1)[1] for cell in cells(browser, node)] for node in (crashed, leader)]
     require(len(logs[0]) >= 5 and logs[0][:5] == logs[1][:5], f"the old leader has not caught up: {logs}")
     browser.press("o")
@@ -79,7 +79,8 @@ def check_takeover(browser: Browser) -> None:
 
 
 def check_gaps(browser: Browser) -> None:
-    require("steps are left out" in text(browser, "#about"), "the run has no gaps")
+    require("steps are left out" in text(browser, "#left-out"), "the run has no gaps")
+    focus_lanes(browser)
     browser.press("End")
     frame(browser)
     require(re.search(r"\d,\d{3} earlier", text(browser, "#rows")), "no long log is shown behind the gaps")

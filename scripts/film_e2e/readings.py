@@ -56,6 +56,11 @@ def step(browser: Browser) -> int:
     return int(found[1])
 
 
+def focus_lanes(browser: Browser) -> None:
+    """Home, End and space are for the steps only while the lanes have the focus."""
+    browser.ask("document.getElementById('picture').focus()")
+
+
 def look(browser: Browser) -> None:
     """What holds for every film: lanes, arrows and a state are there, and keys lead from step to step."""
     nodes, messages, _ = drawn(browser)
@@ -71,7 +76,8 @@ def look(browser: Browser) -> None:
     browser.press("1")
     said = text(browser, "#details")
     require("State of n1" in said or "n1 is down" in said, f"no state is shown of n1, but {said!r}")
-    require("✓ " in text(browser, "#lights"), "no light says that a property holds")
+    require("✓ " in text(browser, "#lights"), "the page names no property that holds")
+    focus_lanes(browser)
     browser.press("Home", "a")
     require("What it says" in text(browser, "#details"), "no next message is shown")
     browser.press("Escape", "1")
@@ -106,10 +112,10 @@ def search(browser: Browser, words: str) -> None:
 
 
 def find(browser: Browser, words: str, *, further: bool = False) -> str:
-    """Types words into the box, and returns the line that it leads to: the first one, or the next from here."""
+    """Types words into the box, and returns what the page shows of the step: the first one, or the next from here."""
     browser.press(*([] if further else ["Home"]))
     search(browser, words)
-    said = text(browser, "#transcript [aria-current]")
+    said = " ".join(text(browser, part) for part in ("#transcript [aria-current]", "#caption", "#details"))
     require(words in said.lower(), f"looking for {words!r} leads to {said!r}")
     return said
 
@@ -155,14 +161,14 @@ def check_blocked(browser: Browser) -> None:
 
 def check_violation(browser: Browser) -> None:
     look(browser)
-    light = text(browser, "#lights .bad")
-    require("AC1 Agreement: violated since step" in light, f"no light went out, but {light!r}")
+    said = text(browser, "#verdict")
+    require(said.startswith("✗ AC1 Agreement (step "), f"the verdict is {said!r}")
+    require("3pc is not designed for" in text(browser, "#caveat"), "the page does not say that 3pc assumes more")
     last = step(browser)
     browser.press("Home")
-    require("AC1 Agreement, until step" in text(browser, "#lights"), "the light is out before anything went wrong")
-    browser.ask("document.querySelector('#lights a').click()")
+    browser.click_on("document.querySelector('#verdict a')")
     frame(browser)
-    require(step(browser) == last, "the light does not lead to the step at which it went out")
+    require(step(browser) == last, "the verdict does not lead to the violating step")
 
 
 def check_chain(browser: Browser) -> None:
@@ -173,7 +179,7 @@ def check_chain(browser: Browser) -> None:
 
 def check_spec(browser: Browser) -> None:
     require(drawn(browser)[0] == 4, "there are not three servers, and a lane for what belongs to none")
-    require("WitTwoLeaders: violated since step 6" in text(browser, "#lights .bad"), "no light went out")
+    require("✗ WitTwoLeaders (step 6)" in text(browser, "#verdict"), "the verdict is not shown")
     require("s2: BecomeLeader(s2)" in text(browser, "#details"), "the film does not open at the second leader")
     require("leader (was candidate)" in text(browser, "#details"), "what changed is not shown")
     # A band leads to the action that changed it last, whichever node took it.

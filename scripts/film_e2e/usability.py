@@ -1,14 +1,16 @@
 """What a student needs of the debugger's page: an inspector for any input device, and a first screen that fits."""
 
 import json
-from collections.abc import Iterator
 
 from film_e2e.accessibility import require_accessible
 from film_e2e.browser import Browser, Wrong
 from film_e2e.debugger import (
+    PHONE,
     act_on,
+    both_sizes,
     choose,
     click,
+    commands,
     drawn_after,
     find,
     in_sight,
@@ -18,22 +20,14 @@ from film_e2e.debugger import (
     resize,
     reveal,
     text,
+    wait,
     wait_for_inspector,
 )
 from film_e2e.readings import require
 
-DESKTOP, PHONE = (1440, 900), (390, 844)
 IS_CLOSED = f"{find('#inspector')}.hidden && {find('#cluster .selected')} === null"
 # The page keeps room for a lesson of 80 words and a row of buttons.
 LONGEST_LESSON = f"<p>{'The leader sends each new entry to its followers first. ' * 8}</p><p><button>next</button></p>"
-
-
-def both_sizes(browser: Browser) -> Iterator[str]:
-    """Yields at the top of the page, first on a phone and then on a desktop."""
-    for width, height in (PHONE, DESKTOP):
-        resize(browser, width, height)
-        browser.ask("scrollTo(0, 0)")
-        yield f"at {width} x {height}"
 
 
 def require_no_sideways_scrolling(browser: Browser, where: str) -> None:
@@ -46,15 +40,8 @@ def require_accessible_at_both_sizes(browser: Browser, what: str) -> None:
         require_accessible(browser, f"{what} {size}")
 
 
-def session(browser: Browser, key: str) -> list[str]:
-    """Returns a list from the session's state, as the program has it."""
-    found: list[str] = browser.ask(f"fetch('state').then((it) => it.json()).then((it) => it.state.{key})")
-    return found
-
-
 def require_last_command(browser: Browser, command: str) -> None:
-    commands = session(browser, "commands")
-    require(commands[-1:] == [command], f"the session has {commands}, which should end with {command}")
+    wait(browser, f"location.hash.endsWith({command.replace(' ', '+')!r})", f"The address does not end with {command}.")
 
 
 def use_a_mouse(browser: Browser) -> None:
@@ -63,7 +50,7 @@ def use_a_mouse(browser: Browser) -> None:
     click(browser, "#run")
     inspect(browser, "[data-node='1'] circle")
     require(not is_running(browser), "a click on a node does not pause the clock")
-    require(all(it.startswith("until") for it in session(browser, "commands")), "a click on a node changes the run")
+    require(all(it.startswith("until") for it in commands(browser)), "a click on a node changes the run")
     said = text(browser, "#inspector")
     require(all(it in said for it in ("n1 follower", "current term", "Election")), f"the inspector says {said!r}")
     require(browser.ask(f"{find('.selected:has(.selection)')}?.dataset.node") == "1", "the node is not marked")
@@ -147,7 +134,7 @@ def use_a_finger(browser: Browser) -> None:
     for part in ("#tools", "#cluster", "#caption"):
         require(browser.ask(in_sight(part)), f"the inspector pushes {part} out of sight")
     tap("#inspector .power")
-    require(session(browser, "commands") == ["crash n3"], "two taps do not crash a node")
+    require(commands(browser) == ["until 0", "crash n3"], "two taps do not crash a node")
     browser.call("Emulation.setTouchEmulationEnabled", enabled=False)
     print("stage-e2e: the inspector works with a finger")
 
@@ -174,14 +161,16 @@ def check_layout(browser: Browser) -> None:
             press(browser, "s")
             require(browser.ask(tops) == before, f"a step moves the picture or the caption {size}")
     resize(browser, PHONE[0], 560)
-    require(browser.ask(in_sight("#caption")), "on a low screen, the picture is in sight without its caption")
+    browser.ask(f"{find('#scene')}.scrollIntoView()")
+    for part in ("#caption", "#cluster"):
+        require(browser.ask(in_sight(part)), f"a low screen has no room for {part}")
 
     require_accessible_at_both_sizes(browser, "the first screen")
     inspect(browser, "[data-node='2'] circle")
     for part in ("#speed", "#rows", "#nodes", "#film"):
         reveal(browser, part)
     require_accessible_at_both_sizes(browser, "the page with the inspector and all sections open")
-    print("stage-e2e: the first screen fits a desktop and a phone, and axe-core finds nothing serious")
+    print("stage-e2e: the first screen fits a laptop and a phone, and axe-core finds nothing serious")
 
 
 def check_settings(browser: Browser) -> None:
