@@ -91,7 +91,9 @@ impl Film {
     #[must_use]
     pub fn dropping_at_cuts(mut self, numbers: &[u64]) -> Film {
         for number in numbers {
+            // A receiver that is down is the plainer cause.
             if let Some(packet) = self.index_of(*number).and_then(|index| self.recording.steps[index].packet)
+                && self.recording.packets[packet as usize].delivery == Delivery::Lost
             {
                 self.recording.packets[packet as usize].delivery = Delivery::CutOff;
             }
