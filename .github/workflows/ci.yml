@@ -25,5 +25,5 @@ jobs:
       - uses: actions/setup-python@v7
       - uses: actions/setup-go@v7
         with:
-          go-version-file: lab/maelstrom/go/go.mod
+          go-version-file: core/lab/maelstrom/go/go.mod
       - run: .ci/run

@@ -33,6 +33,6 @@ jobs:
       - uses: actions/setup-python@v7
       - uses: actions/setup-go@v7
         with:
-          go-version-file: lab/maelstrom/go/go.mod
+          go-version-file: core/lab/maelstrom/go/go.mod
       - run: rustup toolchain install --no-self-update
       - run: .ci/run --all ${{ matrix.steps }}

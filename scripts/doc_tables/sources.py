@@ -9,7 +9,7 @@ from typing import Any
 
 from doc_tables import Refused, line_of, read
 
-LIST = "lab/src/lib.rs"
+LIST = "core/lab/src/lib.rs"
 FACTS = "docs/algorithms.toml"
 TEXTS = ("title", "paper", "page", "lecture")
 LISTS = ("labs", "more_specs")
@@ -134,7 +134,7 @@ def listed(root: Path) -> dict[str, str | None]:
     block = re.search(r"^list! \{\n(.*?)^\}", text, re.MULTILINE | re.DOTALL)
     if not block:
         raise Refused(LIST, 1, "there is no `list! { … }`")
-    manifest = Toml(root, "lab/Cargo.toml")
+    manifest = Toml(root, "core/lab/Cargo.toml")
     found = {}
     families = re.sub(r"//.*", lambda comment: " " * len(comment[0]), block[1])
     for family in re.finditer(r"[^;\s][^;]*", families):
@@ -144,9 +144,9 @@ def listed(root: Path) -> dict[str, str | None]:
             raise Refused(LIST, line, 'a family must read "feature" crate [modules] "name" LISTING, …;')
         folder = manifest.data.get("dependencies", {}).get(parts[1].replace("_", "-"), {}).get("path")
         if not folder:
-            raise Refused(LIST, line, f"lab/Cargo.toml has no path for {parts[1]}")
+            raise Refused(LIST, line, f"core/lab/Cargo.toml has no path for {parts[1]}")
         for name, listing in re.findall(r'"([\w-]+)"\s+(\w+)', parts[2]):
-            found[name] = spec_of(root, posixpath.normpath(f"lab/{folder}/src"), listing)
+            found[name] = spec_of(root, posixpath.normpath(f"core/lab/{folder}/src"), listing)
     return found
 
 

@@ -39,7 +39,16 @@ def overview(algorithms: list[Algorithm]) -> list[str]:
         specs = dict.fromkeys(spec for it in members for spec in (*it.more_specs, it.spec) if spec)
         links = ", ".join(spec_link(spec) for spec in specs)
         labs = code(lab for it in members for lab in it.labs)
-        rows.append([code(it.name for it in members), title, paper, f"[{page.split('/')[0]}]({page})", links, labs])
+        rows.append(
+            [
+                code(it.name for it in members),
+                title,
+                paper,
+                f"[{page.removeprefix('subjects/').split('/')[0]}]({page})",
+                links,
+                labs,
+            ]
+        )
     return table(["name", "algorithm", "paper", "crate", "TLA+ spec", "lab"], rows)
 
 

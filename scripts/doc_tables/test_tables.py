@@ -14,8 +14,8 @@ SCRIPTS = Path(__file__).resolve().parent.parent
 FACTS = "docs/algorithms.toml"
 END = "<!-- end generated -->\n"
 FILES = {
-    "lab/src/lib.rs": '// A list.\nlist! {\n    "a" synod_a_lab [a] "one" ONE, "2pc" TWO;\n}\n',
-    "lab/Cargo.toml": '[dependencies]\nsynod-a-lab = { path = "../a/lab" }\n',
+    "core/lab/src/lib.rs": '// A list.\nlist! {\n    "a" synod_a_lab [a] "one" ONE, "2pc" TWO;\n}\n',
+    "core/lab/Cargo.toml": '[dependencies]\nsynod-a-lab = { path = "../../a/lab" }\n',
     "a/lab/src/lib.rs": "pub const TWO: Entry = of();\npub const ONE: Entry = of()\n.with_trace_validation::<One>();\n",
     "a/lab/src/conform.rs": 'impl Conforms for One {\n    const SPEC: &str = "a/A";\n}\n',
     "a/README.md": "# A\n\n```\n<!-- generated: example -->\n```\n",
@@ -56,9 +56,14 @@ esac
 }
 # Each case replaces a text in a file, and has the beginning of the message.
 WRONG = [
-    ("lab/src/lib.rs", '"2pc" TWO', '"2pc" TWO, "new" TWO', "lab/src/lib.rs:3: the algorithm `new` is missing"),
-    ("lab/src/lib.rs", "[a]", "a", "lab/src/lib.rs:3: a family must read"),
-    ("lab/src/lib.rs", "TWO", "THREE", "a/lab/src/lib.rs:1: there is no `THREE: Entry`"),
+    (
+        "core/lab/src/lib.rs",
+        '"2pc" TWO',
+        '"2pc" TWO, "new" TWO',
+        "core/lab/src/lib.rs:3: the algorithm `new` is missing",
+    ),
+    ("core/lab/src/lib.rs", "[a]", "a", "core/lab/src/lib.rs:3: a family must read"),
+    ("core/lab/src/lib.rs", "TWO", "THREE", "a/lab/src/lib.rs:1: there is no `THREE: Entry`"),
     ("a/lab/src/conform.rs", "a/A", "a/B", "a/lab/src/conform.rs:2: there is no file tla/a/B.tla"),
     ("a/lab/src/conform.rs", "One", "Other", "a/lab/src/lib.rs:2: a/lab/src has no `impl Conforms for One`"),
     ("teaching/open/free/lab.toml", "= 1", "= true", "teaching/open/free/lab.toml:2: `order` must be"),

@@ -31,7 +31,7 @@ impl Given {
             let Some(Value::Table(dependencies)) = manifest.remove("dependencies") else {
                 return Err(lab.wrong(format!("`crates` names {folder}, which has no [dependencies]")));
             };
-            let short = folder.replace('/', "-");
+            let short = folder.trim_start_matches("subjects/").replace('/', "-");
             let name = format!("synod-{short}");
             let sources = format!("{folder}/src");
             all.push(Given { name, sources, folder: format!("given/{short}"), dependencies });

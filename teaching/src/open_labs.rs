@@ -378,7 +378,7 @@ mod tests {
 
     #[test]
     fn a_crash_is_recognised_by_the_text_that_the_judge_prints() {
-        let original = Path::new(env!("CARGO_MANIFEST_DIR")).join("../lab/programs/src/lib.rs");
+        let original = Path::new(env!("CARGO_MANIFEST_DIR")).join("../core/lab/programs/src/lib.rs");
         let source = fs::read_to_string(original).expect("the checkout has it");
         assert!(source.contains(&format!("const EXITED_WITH_CODE: &str = {EXITED_WITH_CODE:?};")));
     }

@@ -537,5 +537,17 @@ fn is_in(name: &str, group: &str) -> bool {
 /// Whether the crate in this folder must be `no_std`, so that the compiler keeps clocks, threads, sockets and
 /// files out of it.
 pub(crate) fn is_pure(folder: &str) -> bool {
-    [SERDE, SERDE_AND_JSON, SERDE_JSON_AND_SHA].contains(&rule_of(&folder.replace('/', "-")).others)
+    [SERDE, SERDE_AND_JSON, SERDE_JSON_AND_SHA]
+        .contains(&rule_of(&without_group(folder).replace('/', "-")).others)
+}
+
+/// `core` and `subjects` only group crates, and are no part of their names.
+fn without_group(path: &str) -> &str {
+    path.strip_prefix("core/").or(path.strip_prefix("subjects/")).unwrap_or(path)
+}
+
+/// Returns the folder of the outermost crate that has this path: `subjects/rpc` for `subjects/rpc/lab/src`.
+pub(crate) fn outermost_crate(path: &str) -> &str {
+    let below = without_group(path).split_once('/').map_or(0, |(_, below)| below.len() + 1);
+    &path[..path.len() - below]
 }

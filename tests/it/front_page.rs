@@ -30,7 +30,7 @@ fn a_generated_test_can_name_each_algorithm() {
 
 #[test]
 fn every_member_of_simulated_is_in_its_overview() {
-    let source = include_str!("../../lab/core/src/simulated.rs");
+    let source = include_str!("../../core/lab/core/src/simulated.rs");
     let (overview, rest) = source.split_once("\npub trait Simulated").expect("the trait is in this file");
     let body = rest.split("\n}\n").next().unwrap_or_default();
     let members =

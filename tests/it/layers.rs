@@ -1,4 +1,4 @@
-//! The modules of `lab/core` form layers: each one names only modules that `lib.rs` declares before it, so
+//! The modules of `core/lab/core` form layers: each one names only modules that `lib.rs` declares before it, so
 //! they have no cycle.
 //!
 //! The test follows paths that start with `crate::` or `super::`. It does not follow method calls.
@@ -13,7 +13,8 @@ type Sources = BTreeMap<String, String>;
 #[ignore = "slow"]
 fn the_modules_of_the_lab_have_no_cycle() {
     let Some(files) = files() else { return };
-    let below = |file: &File| Some((file.path.strip_prefix("lab/core/src/")?.to_owned(), file.text.clone()));
+    let below =
+        |file: &File| Some((file.path.strip_prefix("core/lab/core/src/")?.to_owned(), file.text.clone()));
     let sources: Sources = files.iter().filter(|file| file.is_rust()).filter_map(below).collect();
     assert!(references(&sources).contains(&("registry/subject.rs", "film".to_owned())));
     let upward = upward(&sources);

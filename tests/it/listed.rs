@@ -1,10 +1,13 @@
-//! Every algorithm in the list of `lab/src/lib.rs` is tested by its own lab crate, and has mutants.
+//! Every algorithm in the list of `core/lab/src/lib.rs` is tested by its own lab crate, and has mutants.
 //!
 //! No central test sweeps or model-checks all algorithms, because it would compile them all. So this test
 //! reads the lab crates' sources.
 use synod_lab::{ALGORITHM_NAMES, ALGORITHMS, Entry};
 
-use crate::files::{File, files};
+use crate::{
+    architecture::outermost_crate,
+    files::{File, files},
+};
 
 /// The lab crate of each of these families has the [`EXAMPLES`].
 const MAIN_FAMILIES: [&str; 6] = ["raft", "paxos", "atomic-commit", "chain-replication", "crdt", "mapreduce"];
@@ -20,7 +23,7 @@ const EXAMPLES: [(&str, &[&str]); 4] = [
 #[test]
 fn the_list_spells_each_name_as_its_algorithm_does() {
     let names: Vec<_> = ALGORITHMS.iter().map(|entry| entry.name()).collect();
-    assert_eq!(ALGORITHM_NAMES, names, "left: `list!` in lab/src/lib.rs, right: each `Algorithm::NAME`");
+    assert_eq!(ALGORITHM_NAMES, names, "left: `list!` in core/lab/src/lib.rs, right: each `Algorithm::NAME`");
 }
 
 #[test]
@@ -53,7 +56,7 @@ fn lacks(files: &[File], entry: &Entry) -> Vec<String> {
     let name = entry.name();
     let Some((folder, algorithm)) = find(files, name) else {
         return vec![format!(
-            "{name}: its listing in lab/src/lib.rs leads to no `Entry::of::<…>` in a lab crate's lib.rs"
+            "{name}: its listing in core/lab/src/lib.rs leads to no `Entry::of::<…>` in a lab crate's lib.rs"
         )];
     };
 
@@ -68,7 +71,7 @@ fn lacks(files: &[File], entry: &Entry) -> Vec<String> {
     }
 
     // A file with the mutants of several algorithms names the algorithm in each mutant.
-    let mutants = format!("{}/mutants/", folder.split('/').next().unwrap_or_default());
+    let mutants = format!("{}/mutants/", outermost_crate(folder));
     let own = format!("{mutants}{name}.toml");
     let key = format!("\nalgorithm = \"{name}\"\n");
     let mut lists =
@@ -87,7 +90,7 @@ fn required_calls(entry: &Entry, lab_folder: &str) -> Vec<(String, &'static str)
         calls.extend([(tests.clone(), "smallest_scope_holds"), (tests.clone(), "scopes_are_as_pinned")]);
     }
 
-    let family = lab_folder.split('/').next().unwrap_or_default();
+    let family = outermost_crate(lab_folder);
     if !MAIN_FAMILIES.contains(&family) {
         calls.push((tests, "sweep_holds"));
         return calls;
@@ -116,13 +119,16 @@ fn find<'a>(files: &'a [File], name: &str) -> Option<(&'a str, &'a str)> {
     let between = |text: &'a str, begin: &str, end: &str| Some(text.split_once(begin)?.1.split_once(end)?.0);
     // A family reads `"paxos" synod_paxos_lab [paxos, multi_paxos] "paxos" PAXOS, "multipaxos" MULTI_PAXOS;`.
     let (lab, listing) =
-        between(text("lab/src/lib.rs")?, "\nlist! {", "\n}")?.split(';').find_map(|family| {
+        between(text("core/lab/src/lib.rs")?, "\nlist! {", "\n}")?.split(';').find_map(|family| {
             let (head, algorithms) = family.split_once(']')?;
             let listing = algorithms.split_once(&format!("\"{name}\""))?.1.split(',').next()?.trim();
             Some((head.split_whitespace().find(|word| word.starts_with("synod_"))?, listing))
         })?;
-    let folder =
-        between(text("lab/Cargo.toml")?, &format!("\n{} = {{ path = \"../", lab.replace('_', "-")), "\"")?;
+    let folder = between(
+        text("core/lab/Cargo.toml")?,
+        &format!("\n{} = {{ path = \"../../", lab.replace('_', "-")),
+        "\"",
+    )?;
     let listing = text(&format!("{folder}/src/lib.rs"))?.split_once(&format!(" {listing}: Entry"))?.1;
     Some((folder, between(listing, "Entry::of::<", ">(")?))
 }

@@ -7,12 +7,13 @@ use crate::files::{File, check_repository, fails, files, passes, read};
 
 /// The algorithms, the crates that the manual tells users to depend on, and those that these re-export.
 const DOCUMENTED: &str = "
-    atomic-commit atomic-commit/coordinator broadcast byzantine chain-replication concurrency
-    concurrency/nets concurrency/pi crdt dht gossip kv lab/core lab/library lab/maelstrom lab/programs
-    linearizability linearizability/core linearizability/histories linearizability/isolation mapreduce
-    mapreduce-files model-check paxos protocol quorum quorum/hashing raft rpc rpc/policies runtime
-    runtime/driver runtime/log simulator snapshot storage storage/crash synod telemetry text tla
-    transactions vector-clock";
+    atomic-commit atomic-commit/coordinator chain-replication core/kv core/lab/core core/lab/library
+    core/lab/maelstrom core/lab/programs core/model-check core/protocol core/runtime core/runtime/driver
+    core/runtime/log core/simulator core/telemetry crdt linearizability linearizability/core
+    linearizability/histories linearizability/isolation mapreduce mapreduce-files paxos raft storage
+    storage/crash subjects/broadcast subjects/byzantine subjects/concurrency subjects/concurrency/nets
+    subjects/concurrency/pi subjects/dht subjects/gossip subjects/quorum subjects/quorum/hashing
+    subjects/rpc subjects/rpc/policies subjects/snapshot subjects/transactions synod text tla vector-clock";
 
 #[test]
 fn the_crates_that_users_name_demand_docs() {
@@ -46,9 +47,9 @@ fn the_docs_of_an_internal_crate_say_so() {
             .then(|| format!("both or neither of its docs and its description say: {INTERNAL}"))
     };
     check_repository(rule);
-    fails(rule, "lab/core/src/lib.rs", "//! The lab.\n");
+    fails(rule, "core/lab/core/src/lib.rs", "//! The lab.\n");
     fails(rule, "raft/src/lib.rs", &format!("//! {INTERNAL}\n"));
-    passes(rule, "lab/core/src/lib.rs", &format!("//! {INTERNAL}\n"));
+    passes(rule, "core/lab/core/src/lib.rs", &format!("//! {INTERNAL}\n"));
 }
 
 #[test]
@@ -57,9 +58,9 @@ fn exactly_the_internal_crates_have_exact_versions() {
     let needs = |path: &str, version: &str| {
         format!("[dependencies]\na = {{ path = '{path}', version = '{version}' }}")
     };
-    fails(pins_internal_crates, "synod/Cargo.toml", &needs("../lab/core", "0.1.3"));
+    fails(pins_internal_crates, "synod/Cargo.toml", &needs("../core/lab/core", "0.1.3"));
     fails(pins_internal_crates, "synod/Cargo.toml", &needs("../raft", "=0.1.3"));
-    passes(pins_internal_crates, "synod/Cargo.toml", &needs("../lab/core", "=0.1.3"));
+    passes(pins_internal_crates, "synod/Cargo.toml", &needs("../core/lab/core", "=0.1.3"));
 }
 
 fn pins_internal_crates(file: &File) -> Option<String> {

@@ -17,7 +17,7 @@ use serde::Deserialize;
 use synod_lab::ALGORITHMS;
 
 use crate::{
-    architecture::is_pure,
+    architecture::{is_pure, outermost_crate},
     files::{File, files, root},
 };
 
@@ -126,7 +126,7 @@ impl Code {
             let (folder, _) = path.split_once("/src/")?;
             let name = path.strip_suffix(".rs")?.to_owned();
             // Algorithms are among the top-level crates that must be `no_std`, which `is_pure` tells.
-            (!folder.contains('/') && is_pure(folder)).then_some((name, text))
+            (folder == outermost_crate(folder) && is_pure(folder)).then_some((name, text))
         };
         Code(files.iter().cloned().filter_map(source).collect())
     }
@@ -176,7 +176,7 @@ impl Code {
     /// Finds each event's action, in `#[event(action = "…")]` or in a match arm with `=> Some("…")`. Several
     /// specs may share the events of a crate; then only those count that this folder notes.
     fn events(&self, folder: &str, functions: &[Function]) -> BTreeMap<String, String> {
-        let package = folder.split('/').next().unwrap_or_default();
+        let package = outermost_crate(folder);
         let says = |(path, text): &(&String, &String)| {
             is_in(package, path) && (text.contains("fn action(&self)") || text.contains("#[event("))
         };

@@ -8,7 +8,7 @@ use std::{
 };
 
 use crate::{
-    architecture::is_pure,
+    architecture::{is_pure, outermost_crate},
     files::{File, check_repository, fails, files, passes, root},
 };
 
@@ -62,8 +62,8 @@ fn takes_the_lints_of_the_workspace(file: &File) -> Option<String> {
 #[test]
 fn a_crate_that_is_not_built_for_unit_tests_has_none() {
     check_repository(has_no_skipped_unit_test);
-    fails(has_no_skipped_unit_test, "gossip/src/swim.rs", "//! A.\n    #[test]\n    fn a() {}\n");
-    passes(has_no_skipped_unit_test, "simulator/src/queue.rs", "//! A.\n    #[test]\n    fn a() {}\n");
+    fails(has_no_skipped_unit_test, "subjects/gossip/src/swim.rs", "//! A.\n    #[test]\n    fn a() {}\n");
+    passes(has_no_skipped_unit_test, "core/simulator/src/queue.rs", "//! A.\n    #[test]\n    fn a() {}\n");
 }
 
 fn has_no_skipped_unit_test(file: &File) -> Option<String> {
@@ -164,7 +164,7 @@ fn every_top_level_crate_has_a_readme() {
     let without = files
         .iter()
         .filter_map(folder_of_manifest)
-        .filter(|folder| !folder.contains('/') && !has_readme(folder));
+        .filter(|folder| *folder == outermost_crate(folder) && !has_readme(folder));
     let without = without.collect::<Vec<_>>();
     assert!(without.is_empty(), "a README.md of one page, with a title, is missing in {without:?}");
 }
@@ -182,10 +182,10 @@ fn pure_crates_are_without_std() {
         "raft/src/log.rs",
         "//! Not std::vec.\n#[cfg(test)]\nmod tests {\n    use std::vec;\n}\n",
     );
-    passes(is_without_std, "protocol/src/a.rs", "//! A.\nmacro_rules! a { () => { ::std::fs::a() } }\n");
-    fails(is_without_std, "quorum/hashing/src/ring.rs", "//! The ring.\nuse std::vec::Vec;\n");
+    passes(is_without_std, "core/protocol/src/a.rs", "//! A.\nmacro_rules! a { () => { ::std::fs::a() } }\n");
+    fails(is_without_std, "subjects/quorum/hashing/src/ring.rs", "//! The ring.\nuse std::vec::Vec;\n");
     passes(is_without_std, "raft/lab/src/lib.rs", "//! Has std.\nuse std::vec::Vec;\n");
-    passes(is_without_std, "simulator/src/lib.rs", "//! Has std.\nuse std::vec::Vec;\n");
+    passes(is_without_std, "core/simulator/src/lib.rs", "//! Has std.\nuse std::vec::Vec;\n");
 }
 
 fn is_without_std(file: &File) -> Option<String> {
@@ -205,10 +205,14 @@ fn is_without_std(file: &File) -> Option<String> {
 fn pure_crates_name_nothing_that_differs_from_run_to_run() {
     check_repository(is_deterministic);
     for name in ["HashMap", "HashSet", "Instant::now", "SystemTime"] {
-        fails(is_deterministic, "protocol/src/a.rs", &format!("//! A.\nlet a = {name}();\n"));
+        fails(is_deterministic, "core/protocol/src/a.rs", &format!("//! A.\nlet a = {name}();\n"));
     }
-    passes(is_deterministic, "protocol/src/a.rs", "//! A.\n// No HashMap here.\nlet a = BTreeMap::new();\n");
-    passes(is_deterministic, "protocol/src/a.rs", "//! A.\nlet advice = \"use no HashMap\";\n");
+    passes(
+        is_deterministic,
+        "core/protocol/src/a.rs",
+        "//! A.\n// No HashMap here.\nlet a = BTreeMap::new();\n",
+    );
+    passes(is_deterministic, "core/protocol/src/a.rs", "//! A.\nlet advice = \"use no HashMap\";\n");
 }
 
 fn is_deterministic(file: &File) -> Option<String> {
@@ -291,7 +295,7 @@ fn only_slow_tests_are_ignored_and_none_sleeps() {
     passes(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(SLOW));
     fails(tests_run_and_do_not_sleep, "raft/tests/it/log.rs", &test("    thread::sleep(TICK);"));
     fails(tests_run_and_do_not_sleep, "tests/it/log.rs", &test("    tokio::time::sleep(TICK).await;"));
-    passes(tests_run_and_do_not_sleep, "runtime/src/retry.rs", &test("    time::sleep(TICK).await;"));
+    passes(tests_run_and_do_not_sleep, "core/runtime/src/retry.rs", &test("    time::sleep(TICK).await;"));
 }
 
 fn tests_run_and_do_not_sleep(file: &File) -> Option<String> {
@@ -315,7 +319,7 @@ fn no_test_waits_for_a_child_without_a_limit() {
     for path in [
         "cli/tests/it/run.rs",
         "tests/it/program.rs",
-        "lab/checks/src/runs.rs",
+        "core/lab/checks/src/runs.rs",
         "cli/verbs/src/play/tests.rs",
     ] {
         fails(starts_children_with_a_limit, path, start);
@@ -336,7 +340,7 @@ fn starts_children_with_a_limit(file: &File) -> Option<String> {
         return None;
     }
     let is_test =
-        file.path.starts_with("lab/checks/") || file.path.split(['/', '.']).any(|part| part == "tests");
+        file.path.starts_with("core/lab/checks/") || file.path.split(['/', '.']).any(|part| part == "tests");
     let (before, tests) =
         if is_test { ("", &*file.text) } else { file.text.split_once("#[cfg(test)]\nmod tests")? };
     // Empty lines replace the code before the tests, so that the complaint has the right line number.

@@ -1,6 +1,7 @@
 ------------------------------- MODULE Bracha -------------------------------
 (***************************************************************************)
-(* Bracha's reliable broadcast (1987). The code is byzantine/src/bracha.   *)
+(* Bracha's reliable broadcast (1987). The code is                         *)
+(* subjects/byzantine/src/bracha.                                          *)
 (*                                                                         *)
 (* A claim [sender, number, value] says that one broadcast has this value. *)
 (* Only correct servers have a state. Whatever a liar could send counts as *)

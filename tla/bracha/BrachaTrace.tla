@@ -1,9 +1,9 @@
 ----------------------------- MODULE BrachaTrace -----------------------------
 (***************************************************************************)
-(* Is a recorded run of byzantine/src/bracha a behaviour of Bracha? As in  *)
-(* ../raft/RaftTrace.tla, `Trace` has one record per action, and the run   *)
-(* is accepted if TraceNotAccepted is VIOLATED. The trace has only the     *)
-(* actions of correct servers.                                             *)
+(* Is a recorded run of subjects/byzantine/src/bracha a behaviour of       *)
+(* Bracha? As in ../raft/RaftTrace.tla, `Trace` has one record per action, *)
+(* and the run is accepted if TraceNotAccepted is VIOLATED. The trace has  *)
+(* only the actions of correct servers.                                    *)
 (***************************************************************************)
 EXTENDS Bracha, Sequences
 

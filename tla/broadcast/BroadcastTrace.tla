@@ -1,6 +1,6 @@
 ---------------------------- MODULE BroadcastTrace ----------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../broadcast a behaviour of         *)
+(* Is a recorded run of the code in subjects/broadcast a behaviour of      *)
 (* Broadcast? As in ../raft/RaftTrace.tla: `Trace` is data, one record per *)
 (* action, and the run is accepted if TraceNotAccepted is VIOLATED.        *)
 (*                                                                         *)

@@ -1,6 +1,6 @@
 ---------------------------- MODULE SupervisorTrace ----------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../concurrency a behaviour of       *)
+(* Is a recorded run of the code in subjects/concurrency a behaviour of    *)
 (* Supervisor? As in ../raft/RaftTrace.tla: `Trace` is data, one record    *)
 (* per action, and the run is accepted if TraceNotAccepted is VIOLATED.    *)
 (***************************************************************************)

@@ -1,6 +1,6 @@
 -------------------------------- MODULE Chord --------------------------------
 (***************************************************************************)
-(* Chord as Zave corrected it (2017), and the store of ../../dht.          *)
+(* Chord as Zave corrected it (2017), and the store of subjects/dht.       *)
 (*                                                                         *)
 (* In Zave's model, a member reads the state of another one at once. Here  *)
 (* that state is a message, which may be out of date when it arrives, and  *)

@@ -1,8 +1,8 @@
 ------------------------------ MODULE ChordTrace ------------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../dht a behaviour of Chord? As in  *)
-(* ../raft/RaftTrace.tla: `Trace` is data, one record per action, and the  *)
-(* run is accepted if TraceNotAccepted is VIOLATED.                        *)
+(* Is a recorded run of the code in subjects/dht a behaviour of Chord? As  *)
+(* in ../raft/RaftTrace.tla: `Trace` is data, one record per action, and   *)
+(* the run is accepted if TraceNotAccepted is VIOLATED.                    *)
 (***************************************************************************)
 EXTENDS Chord
 

@@ -1,7 +1,7 @@
 -------------------------------- MODULE Rumour --------------------------------
 (***************************************************************************)
 (* Epidemic replication (Demers et al. 1987), as in                        *)
-(* ../../gossip/src/rumour. A site may lose interest in a rumour at any    *)
+(* subjects/gossip/src/rumour. A site may lose interest in a rumour at any *)
 (* time, so the spec covers push and pull, counters and coins. An update   *)
 (* that was sent may reach any site at any later time, or none.            *)
 (***************************************************************************)

@@ -1,7 +1,7 @@
 ----------------------------- MODULE RumourTrace -----------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../gossip/src/rumour a behaviour of *)
-(* Rumour? As in ../raft/RaftTrace.tla: `Trace` is data, one record per    *)
+(* Is a recorded run of the code in subjects/gossip/src/rumour a behaviour *)
+(* of Rumour? As in ../raft/RaftTrace.tla: `Trace` is data, one record per *)
 (* action, and the run is accepted if TraceNotAccepted is VIOLATED.        *)
 (***************************************************************************)
 EXTENDS Rumour, Sequences

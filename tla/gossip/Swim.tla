@@ -1,8 +1,8 @@
 --------------------------------- MODULE Swim ---------------------------------
 (***************************************************************************)
 (* SWIM's membership lists (Das, Gupta & Motivala 2002, section 4.2), as   *)
-(* in ../../gossip/src/swim. The spec has no time, so a probe may fail and *)
-(* a suspicion may time out at any moment. It has no packets either: a     *)
+(* in subjects/gossip/src/swim. The spec has no time, so a probe may fail  *)
+(* and a suspicion may time out at any moment. It has no packets either: a *)
 (* status that a member has originated may reach anybody at any later      *)
 (* time, or nobody.                                                        *)
 (***************************************************************************)

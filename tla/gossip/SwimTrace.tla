@@ -1,7 +1,7 @@
 ------------------------------ MODULE SwimTrace ------------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../gossip/src/swim a behaviour of   *)
-(* Swim? As in ../raft/RaftTrace.tla: `Trace` is data, one record per      *)
+(* Is a recorded run of the code in subjects/gossip/src/swim a behaviour   *)
+(* of Swim? As in ../raft/RaftTrace.tla: `Trace` is data, one record per   *)
 (* action, and the run is accepted if TraceNotAccepted is VIOLATED.        *)
 (***************************************************************************)
 EXTENDS Swim, Sequences

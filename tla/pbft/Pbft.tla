@@ -1,7 +1,7 @@
 --------------------------------- MODULE Pbft ---------------------------------
 (***************************************************************************)
 (* PBFT (Castro & Liskov 1999), as the correct replicas of                 *)
-(* ../../byzantine/src/pbft run it. Each action writes one record.         *)
+(* subjects/byzantine/src/pbft run it. Each action writes one record.      *)
 (*                                                                         *)
 (* Liars take no steps. All that they could sign counts as sent from the   *)
 (* start, and they cannot sign for others. A sent message may reach        *)

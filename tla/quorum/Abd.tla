@@ -1,7 +1,7 @@
 ---------------------------------- MODULE Abd ----------------------------------
 (***************************************************************************)
 (* Atomic registers (Attiya, Bar-Noy & Dolev 1995) with many writers, at   *)
-(* the grain of ../../quorum/src/abd: one action is one event there.       *)
+(* the grain of subjects/quorum/src/abd: one action is one event there.    *)
 (*                                                                         *)
 (* Messages are never taken away, so they are lost, repeated and late at   *)
 (* will. A client may try its call again, at any time. A value that may be *)

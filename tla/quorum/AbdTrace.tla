@@ -1,6 +1,6 @@
 -------------------------------- MODULE AbdTrace --------------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../quorum/src/abd a behaviour of    *)
+(* Is a recorded run of the code in subjects/quorum/src/abd a behaviour of *)
 (* Abd? As in ../raft/RaftTrace.tla: `Trace` is data, one record per       *)
 (* action, and the run is accepted if TraceNotAccepted is VIOLATED.        *)
 (*                                                                         *)

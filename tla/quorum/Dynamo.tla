@@ -1,9 +1,10 @@
 --------------------------------- MODULE Dynamo ---------------------------------
 (***************************************************************************)
-(* Dynamo (DeCandia et al. 2007) at the grain of ../../quorum/src/dynamo:  *)
-(* sloppy quorums, hinted handoff, read repair, and the collection of      *)
-(* tombstones by eras. Hash trees only choose what to send, so here a home *)
-(* may send any key to another home at any time.                           *)
+(* Dynamo (DeCandia et al. 2007) at the grain of                           *)
+(* subjects/quorum/src/dynamo: sloppy quorums, hinted handoff, read        *)
+(* repair, and the collection of tombstones by eras. Hash trees only       *)
+(* choose what to send, so here a home may send any key to another home at *)
+(* any time.                                                               *)
 (*                                                                         *)
 (* Messages are never taken away, so they are lost, repeated and late at   *)
 (* will. A value that may be missing is a set of one or none: a version    *)
@@ -260,7 +261,7 @@ HandleTaken(s, m) ==
     /\ UNCHANGED <<calls, census, msgs, ledger>>
 
 ------------------------------------------------------------------------------
-(* Tombstones. ../../quorum/src/dynamo/collect.rs has the argument. *)
+(* Tombstones. subjects/quorum/src/dynamo/collect.rs has the argument.     *)
 
 Enters(s, era) ==
     /\ disk' = [disk EXCEPT ![s] = [@ EXCEPT !.era = era, !.emptied = {}]]

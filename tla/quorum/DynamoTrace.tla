@@ -1,7 +1,7 @@
 ------------------------------ MODULE DynamoTrace ------------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../quorum/src/dynamo a behaviour of *)
-(* Dynamo? As in ../raft/RaftTrace.tla: `Trace` is data, one record per    *)
+(* Is a recorded run of the code in subjects/quorum/src/dynamo a behaviour *)
+(* of Dynamo? As in ../raft/RaftTrace.tla: `Trace` is data, one record per *)
 (* action, and the run is accepted if TraceNotAccepted is VIOLATED.        *)
 (*                                                                         *)
 (* Each action is recorded with what it sent, wrote and answered, and all  *)

@@ -1,8 +1,8 @@
 ------------------------------- MODULE Breaker -------------------------------
 (***************************************************************************)
 (* Circuit breakers, one for each link from a caller to a callee, with     *)
-(* answers that come late or never. The code is in ../../rpc/policies and  *)
-(* ../../rpc/src/breakers.rs.                                              *)
+(* answers that come late or never. The code is in subjects/rpc/policies   *)
+(* and subjects/rpc/src/breakers.rs.                                       *)
 (*                                                                         *)
 (* An attempt holds a ticket. When the circuit changes, all tickets that   *)
 (* are out become late, and their outcomes no longer count.                *)

@@ -1,7 +1,7 @@
 -------------------------------- MODULE Retry --------------------------------
 (***************************************************************************)
 (* Calls that are retried on several layers, and the three semantics of a  *)
-(* call. The code is in ../../rpc.                                         *)
+(* call. The code is in subjects/rpc.                                      *)
 (*                                                                         *)
 (* Each caller calls the layer below it, and the last layer has the        *)
 (* servers. A message is never taken from the network, so it may arrive    *)

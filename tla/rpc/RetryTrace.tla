@@ -1,8 +1,8 @@
 ----------------------------- MODULE RetryTrace -----------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../rpc a behaviour of Retry and of  *)
-(* Breaker? As in ../raft/RaftTrace.tla: `Trace` is data, one record per   *)
-(* action, and the run is accepted if TraceNotAccepted is VIOLATED.        *)
+(* Is a recorded run of the code in subjects/rpc a behaviour of Retry and  *)
+(* of Breaker? As in ../raft/RaftTrace.tla: `Trace` is data, one record    *)
+(* per action, and the run is accepted if TraceNotAccepted is VIOLATED.    *)
 (* Failures is 0 in a run without breakers.                                *)
 (***************************************************************************)
 EXTENDS Retry, Breaker, Sequences

@@ -1,7 +1,7 @@
 ---------------------------------- MODULE Saga ----------------------------------
 (***************************************************************************)
 (* Sagas (Garcia-Molina & Salem 1987), orchestrated or choreographed, as   *)
-(* ../../transactions/src/saga has them.                                   *)
+(* subjects/transactions/src/saga has them.                                *)
 (*                                                                         *)
 (* Each action is one durable record, so a crash changes no variable. An   *)
 (* orchestrator's messages stay in msgs, and so arrive late, repeatedly or *)

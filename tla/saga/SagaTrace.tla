@@ -1,6 +1,6 @@
 -------------------------------- MODULE SagaTrace --------------------------------
 (***************************************************************************)
-(* Checks that a recorded run of ../../transactions/src/saga is a          *)
+(* Checks that a recorded run of subjects/transactions/src/saga is a       *)
 (* behaviour of Saga. `Trace` has one record for each action, with the     *)
 (* messages and answers that it gave. The run is accepted if               *)
 (* TraceNotAccepted is VIOLATED.                                           *)

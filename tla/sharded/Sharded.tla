@@ -1,7 +1,7 @@
 -------------------------------- MODULE Sharded --------------------------------
 (***************************************************************************)
 (* Shards move between groups while clients call (MIT 6.5840, lab 5). The  *)
-(* code is ../../transactions/src/sharded.                                 *)
+(* code is subjects/transactions/src/sharded.                              *)
 (*                                                                         *)
 (* Groups: each is one atomic server that never fails. Raft provides that. *)
 (* Controllers: they store nothing, so the spec has only their orders.     *)

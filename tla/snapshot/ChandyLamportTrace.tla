@@ -1,6 +1,6 @@
 ------------------------- MODULE ChandyLamportTrace -------------------------
 (***************************************************************************)
-(* Is a recorded run of `Snapshot` in ../../snapshot a behaviour of        *)
+(* Is a recorded run of `Snapshot` in subjects/snapshot a behaviour of     *)
 (* ChandyLamport? As in ../raft/RaftTrace.tla: `Trace` is data, one record *)
 (* per action, and the run is accepted if TraceNotAccepted is VIOLATED.    *)
 (*                                                                         *)

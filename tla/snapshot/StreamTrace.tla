@@ -1,8 +1,8 @@
 ----------------------------- MODULE StreamTrace -----------------------------
 (***************************************************************************)
-(* Is a recorded run of `stream` in ../../snapshot a behaviour of Stream?  *)
-(* As in ../raft/RaftTrace.tla: `Trace` is data, one record per action,    *)
-(* and the run is accepted if TraceNotAccepted is VIOLATED.                *)
+(* Is a recorded run of `stream` in subjects/snapshot a behaviour of       *)
+(* Stream? As in ../raft/RaftTrace.tla: `Trace` is data, one record per    *)
+(* action, and the run is accepted if TraceNotAccepted is VIOLATED.        *)
 (*                                                                         *)
 (* The spec knows entries by their offsets. This module keeps what is in   *)
 (* them, works out the keys and counts, and compares these with each       *)

@@ -1,7 +1,7 @@
 ------------------------------- MODULE Spanner -------------------------------
 (***************************************************************************)
 (* Spanner's transactions (Corbett et al., OSDI 2012, section 4), at the   *)
-(* grain of ../../transactions/src/spanner. A group is one server.         *)
+(* grain of subjects/transactions/src/spanner. A group is one server.      *)
 (*                                                                         *)
 (* `now` is the true time. An action that reads a clock takes the reading  *)
 (* as an argument, and Next offers the worst ones that Eps allows.         *)

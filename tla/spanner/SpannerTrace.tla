@@ -1,6 +1,6 @@
 ---------------------------- MODULE SpannerTrace ----------------------------
 (***************************************************************************)
-(* Is a recorded run of the code in ../../transactions/src/spanner a       *)
+(* Is a recorded run of the code in subjects/transactions/src/spanner a    *)
 (* behaviour of Spanner? As in ../raft/RaftTrace.tla: `Trace` is data, one *)
 (* record per action, and the run is accepted if TraceNotAccepted is       *)
 (* VIOLATED.                                                               *)

@@ -1,11 +1,11 @@
-//! Finds the Cargo feature of an algorithm in the `list!` of `lab/src/lib.rs`, without compiling anything.
+//! Finds the Cargo feature of an algorithm in the `list!` of `core/lab/src/lib.rs`, without compiling anything.
 use std::{fs, path::Path, process::Command};
 
 use anyhow::{Context, Result, ensure};
 
 use crate::command::{Usage, cargo_run};
 
-const LIST: &str = "lab/src/lib.rs";
+const LIST: &str = "core/lab/src/lib.rs";
 
 /// The name of each algorithm, with its feature.
 pub struct Algorithms(Vec<(String, String)>);
@@ -74,7 +74,7 @@ mod tests {
         for (name, feature) in [("raft", "raft"), ("3pc", "atomic-commit"), ("stream", "snapshot")] {
             assert_eq!(algorithms.feature(name).unwrap(), feature);
         }
-        let manifest = fs::read_to_string(root().join("lab/Cargo.toml")).unwrap();
+        let manifest = fs::read_to_string(root().join("core/lab/Cargo.toml")).unwrap();
         let manifest: toml::Table = toml::from_str(&manifest).unwrap();
         let all = manifest["features"]["algorithms"].as_array().unwrap();
         let mut declared = all.iter().filter_map(toml::Value::as_str).collect::<Vec<_>>();

@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "lab/maelstrom/python"), str(ROOT / "teaching/open/open-raft/python")]
+sys.path += [str(ROOT / "core/lab/maelstrom/python"), str(ROOT / "teaching/open/open-raft/python")]
 # The folders of the lab must not gain files.
 sys.dont_write_bytecode = True
 

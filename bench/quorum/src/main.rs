@@ -1,4 +1,4 @@
-//! Prints the tables of `quorum/README.md`: how often no quorum is up, and how often a get right after a put
+//! Prints the tables of `subjects/quorum/README.md`: how often no quorum is up, and how often a get right after a put
 //! sees it.
 //!
 //! Each trial is a run of the simulator in which nothing is left to chance: its calls, crashes and delays are

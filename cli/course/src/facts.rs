@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use serde_json::Value as Json;
 use synod_cli_debugger::Session;
 
-/// The places of the parts in a timeline's data, and of the kinds of steps. `film/src/document.rs` writes
+/// The places of the parts in a timeline's data, and of the kinds of steps. `core/film/src/document.rs` writes
 /// them.
 const VALUES: usize = 2;
 const STEPS: usize = 4;

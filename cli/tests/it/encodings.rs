@@ -17,7 +17,7 @@ fn write_files(dir: &Path) {
         ("history", "tests/stored/raft.history.jsonl"),
         ("report", "tests/stored/3pc.sweep.json"),
         ("lesson.toml", "tests/stored/0.1.3/lesson.toml"),
-        ("net.pnml", "../concurrency/nets/models/mutex.pnml"),
+        ("net.pnml", "../subjects/concurrency/nets/models/mutex.pnml"),
     ] {
         write_file(dir, name, read_file(&own(""), source));
     }

@@ -13,8 +13,8 @@ use crate::{copy, folder, json_of, own, read_file, stderr_of, stdout, synod, usa
 /// Returns a folder with the models of both crates.
 fn with_models(test: &str) -> PathBuf {
     let dir = folder(test);
-    copy(&own("../concurrency/nets/models"), &dir);
-    copy(&own("../concurrency/pi/models"), &dir);
+    copy(&own("../subjects/concurrency/nets/models"), &dir);
+    copy(&own("../subjects/concurrency/pi/models"), &dir);
     dir
 }
 
@@ -31,7 +31,7 @@ fn the_pages_show_what_their_commands_print() {
     use crate::pages::{examples, read, run};
     let dir = with_models("formal-pages");
     let mut count = 0;
-    for page in ["concurrency/nets/README.md", "concurrency/pi/README.md"] {
+    for page in ["subjects/concurrency/nets/README.md", "subjects/concurrency/pi/README.md"] {
         for (command, shown) in examples(&read(page)) {
             run(&dir, &command, &shown).unwrap_or_else(|why| panic!("{page}: {why}"));
             count += 1;

@@ -247,7 +247,7 @@ fn gunzipped(file: &Path) -> Vec<u8> {
     bytes
 }
 
-/// Returns the data of a timeline, as `film/src/document.rs` describes it. The page has it as gzip in Base64.
+/// Returns the data of a timeline, as `core/film/src/document.rs` describes it. The page has it as gzip in Base64.
 fn film_data(page: &str) -> String {
     let data = page.split_once("id=\"data\">").and_then(|(_, rest)| rest.split_once('<'));
     let bytes = BASE64_STANDARD.decode(data.expect("the page has data").0).expect("it is Base64");

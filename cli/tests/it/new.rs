@@ -83,12 +83,12 @@ fn an_edited_copy_of_synod_stays_out_of_the_shared_build() {
         )
     };
 
-    let file = "synod/simulator/src/lib.rs";
+    let file = "synod/core/simulator/src/lib.rs";
     let text = read_file(&project, file);
     write_file(&project, file, text.replace('\n', "\r\n"));
     has(&check("shared"), "Finished");
     write_file(&project, file, format!("{text}// An edit.\n"));
-    has(&check("shared"), "synod/simulator/src/lib.rs was edited");
+    has(&check("shared"), "synod/core/simulator/src/lib.rs was edited");
     fs::remove_file(project.join(".cargo/config.toml")).expect("it was written");
     has(&check("alone"), "Finished");
 }
@@ -107,8 +107,8 @@ fn a_moved_project_has_the_crates_of_all_its_features_within_itself() {
         assert!(ours.len() > 10 && ours.iter().all(|line| line.contains("moved with")), "{tree}");
         for file in [
             "tla/build.rs",
-            "film/README.md",
-            "runtime/proto/synod.proto",
+            "core/film/README.md",
+            "core/runtime/proto/synod.proto",
             "cli/verbs/template/tests/faults.rs",
         ] {
             assert!(moved.join("synod").join(file).is_file(), "a feature needs {file}");
@@ -116,8 +116,8 @@ fn a_moved_project_has_the_crates_of_all_its_features_within_itself() {
         for path in ["synod/raft", "synod/tla/raft/Raft.tla"] {
             assert_eq!(moved.join(path).exists(), has_raft, "{path}");
         }
-        assert_eq!(names_in(&moved.join("synod/simulator")), ["Cargo.toml", "src"]);
-        assert!(!moved.join("synod/simulator/src/store/tests.rs").exists());
+        assert_eq!(names_in(&moved.join("synod/core/simulator")), ["Cargo.toml", "src"]);
+        assert!(!moved.join("synod/core/simulator/src/store/tests.rs").exists());
         assert!(!read_file(&moved, "synod/cli/verbs/src/commands/new.rs").contains("#[test]"));
     }
 }

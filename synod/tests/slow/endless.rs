@@ -31,7 +31,7 @@ fn violation<A: Simulated>() -> String {
 fn endless_messages_timers_and_effects_are_named() {
     assert_snapshot!(violation::<Toy<ECHOES>>(), @"Messages come to an end violated: n5 sends itself one message after the other, 10000 so far, each because of the one before");
     assert_snapshot!(violation::<Toy<SWELLS>>(), @"Messages come to an end violated: n5 has sent itself more than 10000 messages that have not arrived yet");
-    assert_snapshot!(redacted(&violation::<Toy<FLOODS>>()), @"n1 panicked: one step asks for more than a million effects: does it loop?; n1 at 0.010s, handling Get from c1 (protocol/src/effects.rs:[line])");
+    assert_snapshot!(redacted(&violation::<Toy<FLOODS>>()), @"n1 panicked: one step asks for more than a million effects: does it loop?; n1 at 0.010s, handling Get from c1 (core/protocol/src/effects.rs:[line])");
     let error = violation::<Toy<TICKS>>();
     assert_snapshot!(error, @"Time goes on violated: 100000 events in a row happened at 0.010s, and this one comes next: Tick fires at n1");
 }

@@ -43,7 +43,7 @@ pub use harness::{Part, main};
 
 pub use synod_teaching_pointer::{install, plant, yours};
 
-/// `synod-lab` as its own files name it. A judge that borrows a file of `lab/src` begins with
+/// `synod-lab` as its own files name it. A judge that borrows a file of `core/lab/src` begins with
 /// `use synod_teaching_judge::library::*`, and the file's `crate::…` paths resolve.
 pub mod library {
     pub use synod_lab::*;

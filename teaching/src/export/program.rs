@@ -56,7 +56,7 @@ fn main() -> std::process::ExitCode {{
 pub(super) fn open_lab(checkout: &Checkout, lab: &Lab, has_hints: bool) -> Result<Files> {
     let mut files = checkout.files(&format!("{OPEN}/empty"), &|path| !path.ends_with("README.md.in"))?;
     // The examples beside these libraries solve parts of the labs.
-    for library in ["lab/maelstrom/python/synod_node", "lab/maelstrom/go"] {
+    for library in ["core/lab/maelstrom/python/synod_node", "core/lab/maelstrom/go"] {
         let is_needed = |path: &str| !path[library.len() + 1..].contains('/') && !path.ends_with("_test.go");
         files.extend(checkout.files(library, &is_needed)?);
     }

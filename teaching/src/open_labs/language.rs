@@ -65,8 +65,8 @@ impl Language {
         let mut sources =
             Sources(own.map(|(path, bytes)| (path.trim_end_matches(".in").into(), bytes)).collect());
         let (library, name) = match self {
-            Language::Python => ("lab/maelstrom/python/synod_node", "synod_node"),
-            Language::Go => ("lab/maelstrom/go", "synod"),
+            Language::Python => ("core/lab/maelstrom/python/synod_node", "synod_node"),
+            Language::Go => ("core/lab/maelstrom/go", "synod"),
             Language::Rust => return Ok(sources),
         };
         let is_needed = |(path, _): &(String, Vec<u8>)| !path.contains('/') && !path.ends_with("_test.go");

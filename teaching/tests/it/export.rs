@@ -129,7 +129,7 @@ fn check_plan(plan: &str) {
     let chapter = if plan.starts_with("paxos") { "16-multi-paxos" } else { "10-raft-elections" };
     assert!(exported["README.md"].contains(&format!("](weeks/{chapter}.md)")), "{plan}");
     assert_eq!(exported["README.md"].contains("## Schedule"), plan.ends_with("-weeks"));
-    for once in ["Cargo.lock", "rust-toolchain.toml", "simulator/src/lib.rs"] {
+    for once in ["Cargo.lock", "rust-toolchain.toml", "core/simulator/src/lib.rs"] {
         assert_eq!(exported.keys().filter(|path| path.ends_with(once)).count(), 1, "{once}");
     }
     let manifests = exported.iter().filter(|(path, _)| path.ends_with("/Cargo.toml"));

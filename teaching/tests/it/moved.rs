@@ -24,7 +24,7 @@ fn no_file_names_the_checkout_or_the_projects_folder() {
     for path in [checkout.root(), &dir] {
         assert!(!has_text(&dir, &format!("{}/", path.display())), "a file names {}", path.display());
     }
-    assert!(dir.join("raft-election/given/synod/simulator/src/lib.rs").is_file());
+    assert!(dir.join("raft-election/given/synod/core/simulator/src/lib.rs").is_file());
     assert!(!dir.join("raft-election/given/synod/raft").exists(), "the solution is not given");
 }
 

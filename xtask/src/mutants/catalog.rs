@@ -45,7 +45,7 @@ pub struct Mutant {
     /// With `false`, the model checker's counterexample need not be replayable.
     pub(super) replays: Option<bool>,
     edit: Vec<Edit>,
-    /// The top-level folder that has the file.
+    /// The name of the folder whose `mutants` has the file.
     #[serde(skip)]
     pub(super) family: String,
     /// Has an entry for each of `caught_by`, and at least one.
@@ -143,7 +143,7 @@ impl Mutant {
     }
 
     fn complete(&mut self, file: &Path, algorithms: &Algorithms) -> Result<()> {
-        self.family = file.iter().next().unwrap_or_default().to_string_lossy().into();
+        self.family = file.iter().nth_back(2).unwrap_or_default().to_string_lossy().into();
         if self.algorithm.is_empty() {
             self.algorithm = file.file_stem().unwrap_or_default().to_string_lossy().into();
         }

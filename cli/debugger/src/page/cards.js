@@ -1,5 +1,5 @@
 // A node's card, with everything that can happen there. The inspector shows one card, and the section "All nodes" shows them all.
-import { span } from '../../../../film/src/page/words.js';
+import { span } from '../../../../core/film/src/page/words.js';
 import { commandButton, element, labelled, onSingleClick, refill } from './controls.js';
 
 // A card offers to retry the calls of this many clients.

@@ -1,11 +1,11 @@
 // The debugger's page: it runs the clock, draws each state, and turns clicks and keys into commands.
-import { ClusterView } from '../../../../film/src/page/cluster.js';
-import { understand } from '../../../../film/src/page/data.js';
-import { IDEAS } from '../../../../film/src/page/ideas.js';
-import { theme } from '../../../../film/src/page/marks.js';
-import { Moments } from '../../../../film/src/page/moment.js';
-import { Rows } from '../../../../film/src/page/rows.js';
-import { clock, plural } from '../../../../film/src/page/words.js';
+import { ClusterView } from '../../../../core/film/src/page/cluster.js';
+import { understand } from '../../../../core/film/src/page/data.js';
+import { IDEAS } from '../../../../core/film/src/page/ideas.js';
+import { theme } from '../../../../core/film/src/page/marks.js';
+import { Moments } from '../../../../core/film/src/page/moment.js';
+import { Rows } from '../../../../core/film/src/page/rows.js';
+import { clock, plural } from '../../../../core/film/src/page/words.js';
 import { dealCards } from './cards.js';
 import { byId, element } from './controls.js';
 import { Inspector } from './inspector.js';

@@ -1,6 +1,6 @@
 // The inspector shows the node, message or link that was clicked in the picture, and offers what can happen to it.
-import { shape } from '../../../../film/src/page/pen.js';
-import { brief, spaced } from '../../../../film/src/page/words.js';
+import { shape } from '../../../../core/film/src/page/pen.js';
+import { brief, spaced } from '../../../../core/film/src/page/words.js';
 import { NodeCard, dueIn, flightButtons, linkIsCut } from './cards.js';
 import { byId, commandButton, element, refill } from './controls.js';
 

@@ -1,7 +1,7 @@
 // Which settings the run has, what has just happened, and whether the properties hold.
-import { captionText } from '../../../../film/src/page/captions.js';
-import { KIND } from '../../../../film/src/page/data.js';
-import { answer, caveat, headline, judged } from '../../../../film/src/page/words.js';
+import { captionText } from '../../../../core/film/src/page/captions.js';
+import { KIND } from '../../../../core/film/src/page/data.js';
+import { answer, caveat, headline, judged } from '../../../../core/film/src/page/words.js';
 import { byId, commandButton, element, refill } from './controls.js';
 
 const EARLIER_CAPTIONS = 3;

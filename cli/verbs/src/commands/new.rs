@@ -88,7 +88,7 @@ const FILES: &Files = &[
     ("spec/RegisterTrace.follow.cfg", include_str!("../../template/spec/RegisterTrace.follow.cfg")),
 ];
 
-/// The project that `synod new register --library` writes. The tests of `lab/library` compile and run its
+/// The project that `synod new register --library` writes. The tests of `core/lab/library` compile and run its
 /// adapter.
 const LIBRARY_FILES: &Files = &[
     ("Cargo.toml", include_str!("../../template-library/manifest.toml")),

@@ -2,7 +2,7 @@
 //
 // An engine has `open(run)` and `ask(path, lines)`, which resolve to { ok, text }. It gets the session's `commands`, to recover with.
 // The catalog lists the algorithms and lessons. With `start`, the engine has a run of its own, such as that of a file.
-import { paced } from '../../../../../film/src/page/pace.js';
+import { paced } from '../../../../../core/film/src/page/pace.js';
 import { byId, element, labelled } from '../controls.js';
 import { Debugger } from '../debugger.js';
 import { readAddress, writeAddress } from './address.js';

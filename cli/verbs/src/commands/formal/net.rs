@@ -49,7 +49,7 @@ A condition compares sums of places with numbers (<, <=, =, >=, >), and commas j
 all hold. A place alone means that it has a token. A place goes by its name or its id; where that is \
 ambiguous, write name:p3 or id:p3.
 
-concurrency/nets/README.md is the manual, and concurrency/nets/models/ has nets.";
+subjects/concurrency/nets/README.md is the manual, and subjects/concurrency/nets/models/ has nets.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]

@@ -46,7 +46,7 @@ Processes:
   P + Q            choice
   0                the process that does nothing
 
-concurrency/pi/README.md is the manual, and concurrency/pi/models/ has files.";
+subjects/concurrency/pi/README.md is the manual, and subjects/concurrency/pi/models/ has files.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
