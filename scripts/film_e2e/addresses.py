@@ -40,7 +40,7 @@ def keeps_its_run(browser: Browser) -> None:
 def names_its_partition(browser: Browser) -> None:
     """Begins with a counterexample of `synod sweep 3pc --faults partition`."""
     said = text(browser, "#lights")
-    require("no message passes between" in said and "not designed for partitions" in said, f"the page says {said!r}")
+    require("no message passes between" in said and "or partitions, so" in said, f"the page says {said!r}")
     require(browser.ask(f"{find('.flights [data-obstacle=cut]')} !== null"), "no message is stopped by a cut")
     keeps_its_run(browser)
 

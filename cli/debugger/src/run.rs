@@ -190,24 +190,9 @@ impl Run {
         match time_of(&action).map_err(invalid)? {
             Some(time) if time > self.clock.time() => self.act_at(&action, Some(time)),
             // The actions of a counterexample have no times, and must happen as they do in its replay.
-            None if self.clock.now == 0 => {
-                let overtakes = action.get("fire").is_some() && self.has_message_on_its_way();
-                self.act_at(&action, None)?;
-                if overtakes {
-                    self.faults.insert(Fault::Delay);
-                }
-                Ok(())
-            }
+            None if self.clock.now == 0 => self.act_at(&action, None),
             _ => self.act(&action),
         }
-    }
-
-    /// Returns whether a message between nodes is in flight, and nothing is in its way.
-    fn has_message_on_its_way(&self) -> bool {
-        self.clock.in_flight().any(|packet| match (packet.address.from, packet.address.to) {
-            (Place::Node(from), Place::Node(to)) => self.cluster.is_up(to) && !self.is_cut(from, to),
-            _ => false,
-        })
     }
 
     /// Executes and records one action now. In a request or retry, `arrives` means that it is delivered at
@@ -344,10 +329,7 @@ impl Run {
         }
         let lines = typed_request(self.subject, client, via, text).map_err(|_| {
             let examples = self.examples().join("” or “");
-            format!(
-                "“{text}” is not a request of {}; send one at a time, such as “{examples}”",
-                self.subject.name
-            )
+            format!("“{text}” is not a request of {}; write one such as “{examples}”", self.subject.name)
         })?;
         for line in &lines {
             self.act(&serde_json::from_str(&line.json).unwrap_or_default())?;

@@ -2,15 +2,16 @@
 //!
 //! Going back boots a new cluster and executes a changed list. A command such as `until` covers many events
 //! of the clock (arrivals, timeouts and calls), and each event adds steps to the trace.
-use std::rc::Rc;
+use std::{collections::BTreeSet, rc::Rc};
 
-use synod_film::Partition;
+use synod_film::{Film, Partition};
 use synod_lab_core::{
     Counterexample, RunDefaults, Subject,
     counterexample::Schedule,
     settings::Settings,
     stage::{AutoSteps, Missing},
 };
+use synod_simulator::Fault;
 
 use crate::{
     Answer,
@@ -49,6 +50,8 @@ pub(crate) struct ExecutedCommand {
 struct File {
     commands: Vec<String>,
     partition: Option<Partition>,
+    /// The faults that fit its violation, and that no action shows.
+    faults: BTreeSet<Fault>,
 }
 
 /// A list of commands that `from` or `instead` has replaced.
@@ -73,7 +76,9 @@ impl Session {
         let mut session = Session::boot(subject, opened);
         session.execute_all(commands);
 
-        let partition = session.hidden_partition();
+        let film = session.film_with_hidden_faults();
+        let partition = film.as_ref().and_then(Film::partition).cloned();
+        let faults = film.map(|film| film.hidden_faults().clone()).unwrap_or_default();
         if let Some(Partition { after, sides: [one_side, other_side] }) = &partition {
             let place = session.done.partition_point(|done| done.steps <= *after);
             let mut commands = session.commands();
@@ -83,7 +88,7 @@ impl Session {
             session.start_again(commands);
         }
 
-        session.file = Some(Rc::new(File { commands: session.commands(), partition }));
+        session.file = Some(Rc::new(File { commands: session.commands(), partition, faults }));
         session
     }
 
@@ -110,11 +115,21 @@ impl Session {
         }
     }
 
-    fn hidden_partition(&mut self) -> Option<Partition> {
+    fn film_with_hidden_faults(&mut self) -> Option<Film> {
         if self.run.cluster.violation().is_none() || !self.opened.is_without_times() {
             return None;
         }
-        self.film()?.with_hidden_faults(self.run.subject.faults).partition().cloned()
+        Some(self.film()?.with_hidden_faults(self.run.subject.faults))
+    }
+
+    /// Returns the faults that no step shows: those of the user, and those of the file if all of it has run.
+    pub(crate) fn hidden_faults(&self) -> BTreeSet<Fault> {
+        match &self.file {
+            Some(file) if self.shared_with_file(&self.commands()) == file.commands.len() => {
+                &file.faults | &self.run.faults
+            }
+            _ => self.run.faults.clone(),
+        }
     }
 
     /// Describes the partition behind the file's violation, while the session is within the file and has it.

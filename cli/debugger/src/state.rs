@@ -39,10 +39,10 @@ impl Session {
     }
 
     pub fn film(&mut self) -> Option<Film> {
-        let Run { subject, film_builder, cluster, cut_off, dropped_at_cuts, faults, .. } = &mut self.run;
+        let faults = self.hidden_faults();
+        let Run { subject, film_builder, cluster, cut_off, dropped_at_cuts, .. } = &mut self.run;
         let film = film_builder.so_far()?.with_verdicts(&cluster.verdicts());
-        let film =
-            film.dropping_at_cuts(dropped_at_cuts).with_faults(faults.clone()).tolerating(subject.faults);
+        let film = film.dropping_at_cuts(dropped_at_cuts).with_faults(faults).tolerating(subject.faults);
         let film = cluster.shown_violation().into_iter().fold(film, Film::violated);
         Some(cut_off.iter().fold(film, |film, (after, nodes)| film.cut_off_after(*after, nodes)))
     }

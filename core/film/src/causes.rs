@@ -11,7 +11,7 @@ use synod_protocol::{
 
 use crate::{
     Film,
-    recording::{Delivery, Kind, Packet, Recording},
+    recording::{Delivery, Kind, Packet, Recording, Step},
 };
 
 /// Two groups of nodes between which no message passes until the run ends.
@@ -27,28 +27,39 @@ impl Partition {
     pub fn in_words(&self) -> String {
         let [one, other] =
             self.sides.each_ref().map(|side| Vec::from_iter(side.iter().map(NodeId::to_string)).join(", "));
-        format!("a partition: after step {}, no message passes between {one} and {other}", self.after)
+        format!("after step {}, no message passes between {one} and {other}, as in a partition", self.after)
     }
 }
 
 impl Film {
-    /// Looks for the faults that a list of actions without times does not announce: a partition, or else
-    /// messages that a timer overtakes.
+    /// Looks for the faults that a list of actions without times does not announce. Links that are cut, slow or
+    /// lossy can give the same list, so each fault that fits is named.
     #[must_use]
     pub fn with_hidden_faults(mut self, tolerated: &[Fault]) -> Film {
-        let overdue = self.recording.overdue();
-        // An algorithm for reliable links that may be slow has such messages without any partition.
-        if tolerated.contains(&Fault::Partition) || !tolerated.contains(&Fault::Delay) {
-            self.teaching.partition = self.recording.partition(&overdue);
+        let Film { recording, teaching, .. } = &mut self;
+        let overdue = recording.overdue();
+        for packet in &overdue {
+            teaching.faults.insert(if packet.delivery == Delivery::Lost {
+                Fault::Loss
+            } else {
+                Fault::Delay
+            });
         }
 
-        if let Some(partition) = &self.teaching.partition {
-            self.recording.cut_off(partition);
-            self.teaching.faults.insert(Fault::Partition);
-        } else if overdue.iter().any(|packet| packet.delivery == Delivery::Underway) {
-            self.teaching.faults.insert(Fault::Delay);
+        // An algorithm for reliable links that may be slow has such messages without any partition.
+        if tolerated.contains(&Fault::Partition) || !tolerated.contains(&Fault::Delay) {
+            teaching.partition = recording.partition(&overdue);
+        }
+        if let Some(partition) = &teaching.partition {
+            recording.cut_off(partition);
+            teaching.faults.insert(Fault::Partition);
         }
         self
+    }
+
+    /// Returns the faults that no step shows.
+    pub fn hidden_faults(&self) -> &BTreeSet<Fault> {
+        &self.teaching.faults
     }
 
     /// Returns the partition that [`Film::with_hidden_faults`] has found.
@@ -135,28 +146,30 @@ impl Recording {
         kinds
     }
 
-    /// Returns the messages between nodes that a link has lost, or that were in flight when a timer fired. A
-    /// crash of the receiver explains a message well enough.
+    /// Returns the messages to nodes that a link has lost, or that were in flight when a timer fired. A crash
+    /// of the receiver explains a message well enough.
     fn overdue(&self) -> Vec<Packet> {
-        let last_timer = self.steps.iter().rposition(|step| step.kind == Kind::Timer);
-        let mut last_down = vec![None; self.nodes as usize];
-        for (index, step) in self.steps.iter().enumerate() {
-            if let Some(lane) = step.lane.filter(|lane| *lane < self.nodes) {
-                let is_down_until_now = step.kind == Kind::Booted && last_down[lane as usize].is_some();
-                if is_down_until_now || step.is_end() {
-                    last_down[lane as usize] = Some(if is_down_until_now { index } else { usize::MAX });
-                }
-            }
-        }
+        let indices = |is_wanted: &dyn Fn(&Step) -> bool| {
+            Vec::from_iter((0..).zip(&self.steps).filter(|(_, step)| is_wanted(step)).map(|(index, _)| index))
+        };
+        let timers: Vec<u32> = indices(&|step| step.kind == Kind::Timer);
+        let lives: Vec<u32> = indices(&|step| step.kind == Kind::Booted || step.is_end());
 
         let is_overdue = |packet: &Packet| {
-            let Some((_, to)) = self.link_of(packet) else { return false };
-            let sent = packet.cause.map(|step| step as usize);
-            match packet.delivery {
-                Delivery::Lost => sent.is_some(),
-                Delivery::Underway => last_down[to] < sent && sent < last_timer,
-                _ => false,
+            let (Some(sent), Some(from), Some(to)) = (packet.cause, packet.from, packet.to) else {
+                return false;
+            };
+            if from.max(to) >= self.nodes || packet.delivery == Delivery::Down {
+                return false;
             }
+
+            let next_timer = timers.get(timers.partition_point(|timer| *timer <= sent));
+            let overtaking = next_timer.filter(|timer| packet.end.is_none_or(|end| **timer < end));
+            let is_up_until = |timer: &u32| {
+                let last = lives.iter().rfind(|it| *it < timer && self.steps[**it as usize].lane == Some(to));
+                last.is_some_and(|last| *last <= sent && !self.steps[*last as usize].is_end())
+            };
+            packet.delivery == Delivery::Lost || overtaking.is_some_and(is_up_until)
         };
         self.packets.iter().copied().filter(is_overdue).collect()
     }
@@ -165,6 +178,7 @@ impl Recording {
     /// each delivery joins the groups of its two nodes.
     fn partition(&self, overdue: &[Packet]) -> Option<Partition> {
         let mut overdue = overdue.to_vec();
+        overdue.retain(|packet| packet.delivery != Delivery::Arrived && packet.from != packet.to);
         overdue.sort_by_key(|packet| packet.cause);
         let mut groups: Vec<usize> = (0..self.nodes as usize).collect();
         let mut earliest = None;

@@ -119,12 +119,26 @@ pub(crate) fn conflicting(history: &History, violation: &Violation) -> Vec<usize
         return answered;
     }
 
-    let is_decisive = |left_out: &usize| {
-        let operations = all.iter().filter(|number| *number != left_out).map(|&number| number as u32);
-        let rest = Object { key: history.packed()[violation.stuck].key, operations: operations.collect() };
-        let (attempted, _) = attempt(&AnyObject::of(history), rest.task(history), STEPS, &Options::default());
-        matches!(attempted, Attempted::Order(_))
+    let search_without = |left_out: &[usize]| {
+        let kept: Vec<u32> = all.iter().filter(|it| !left_out.contains(it)).map(|&it| it as u32).collect();
+        let rest = Object { key: history.packed()[violation.stuck].key, operations: kept };
+        match attempt(&AnyObject::of(history), rest.task(history), STEPS, &Options::default()).0 {
+            Attempted::Order(_) => Ok(()),
+            Attempted::Refuted { stuck, .. } => Err(Some(rest.operations[stuck as usize] as usize)),
+            Attempted::TooLong => Err(None),
+        }
     };
+
+    // A counterexample without the history's beginning may lack the writes that explain its first responses.
+    let mut unexplained = Vec::new();
+    while let Err(Some(stuck)) = search_without(&[&unexplained[..], &[violation.stuck]].concat()) {
+        unexplained.push(stuck);
+    }
+    if search_without(&unexplained).is_ok() {
+        return answered;
+    }
+
+    let is_decisive = |number: &usize| search_without(&[&unexplained[..], &[*number]].concat()).is_ok();
     let decisive: Vec<usize> = answered.iter().copied().filter(is_decisive).collect();
     if decisive.is_empty() { answered } else { decisive }
 }

@@ -57,7 +57,7 @@ export function showCaptions(state, film, isPaused) {
 export function showVerdicts({ algorithm, violation, held, not_checked: unchecked, differs, partition, beyond, missing }, order) {
   const verdict = violation ? `✗ ${violation.property}: ${judged(violation.story)}` : '';
   if (byId('verdict').textContent !== verdict) byId('verdict').textContent = verdict;
-  const warnings = [differs && `! ${differs}`, partition && `! This run has ${partition}`, caveat(algorithm, beyond)].filter(Boolean);
+  const warnings = [differs && `! ${differs}`, partition && `! ${partition}. The file does not say whether the links were cut, slow or lossy`, caveat(algorithm, beyond)].filter(Boolean);
   byId('lights').replaceChildren(
     ...warnings.map((text) => element('li', text, { className: 'warning' })),
     ...(violation ? [element('li', `✗ ${violation.property}`, { className: 'violated' })] : []),
@@ -66,7 +66,7 @@ export function showVerdicts({ algorithm, violation, held, not_checked: unchecke
   );
   byId('missing').hidden = !missing.length;
   refill(byId('instead'), missing.map(({ text, was_lost: wasLost }, number) => {
-    const item = element('li', `${text}${wasLost ? ' (lost)' : ''} `);
+    const item = element('li', `${text}${wasLost ? ' (dropped)' : ''} `);
     item.append(commandButton('deliver it instead', `instead ${number}`, order));
     return item;
   }), byId('undo'));

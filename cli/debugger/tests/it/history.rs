@@ -87,7 +87,7 @@ fn a_counterexample_has_its_partition_until_undo_goes_past_it() {
     let mut session = file_with_a_partition();
     let state = order(&mut session, "");
     assert_snapshot!(state["partition"], @"");
-    assert_eq!((list(&state["cuts"]).len(), &state["beyond"]), (2, &json!(["partitions"])));
+    assert_eq!((list(&state["cuts"]).len(), &state["beyond"]), (2, &json!(["late messages", "partitions"])));
 
     let mut undone = state;
     while undone["can_undo"] == true {

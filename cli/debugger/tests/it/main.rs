@@ -110,10 +110,8 @@ fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
         let first = examples[0];
         for mistyped in ["what?".to_owned(), format!("{first};"), format!("{first} {first}")] {
             let error = refusal(&mut session, &format!("ask n2 {mistyped}"));
-            let expected = format!(
-                "“{mistyped}” is not a request of {}; send one at a time, such as “{first}”",
-                entry.name()
-            );
+            let expected =
+                format!("“{mistyped}” is not a request of {}; write one such as “{first}”", entry.name());
             assert!(error.starts_with(&expected), "{error}");
         }
     }

@@ -191,6 +191,13 @@ impl State {
         sets.flatten().filter(|value| matches!(value, Value::Record(_)))
     }
 
+    fn members(&self, set: &str) -> &[Value] {
+        match self.variables.iter().find(|(name, _)| name == set) {
+            Some((_, Value::Set(members))) => members,
+            _ => &[],
+        }
+    }
+
     /// Splits the state into the variables of each node, followed by the remaining ones.
     fn split_by_node(&self, nodes: &[String], node_sets: &[&str]) -> Vec<Json> {
         let mut lanes = vec![Map::new(); nodes.len() + 1];
@@ -247,6 +254,15 @@ fn node_sets<'a>(trace_states: &'a [State], nodes: &[String]) -> Vec<&'a str> {
             Value::Function(pairs) if pairs.iter().all(|(key, _)| lane_of(nodes, key).is_some()) => false,
             _ => shared.insert(name),
         };
+    }
+
+    // A node's own flag changes only in an action that names the node.
+    for (before, state) in trace_states.iter().zip(trace_states.iter().skip(1)) {
+        sets.retain(|set| {
+            let (old, new) = (before.members(set), state.members(set));
+            let mut changed = old.iter().chain(new).filter(|node| old.contains(node) != new.contains(node));
+            changed.all(|node| state.arguments.contains(node))
+        });
     }
 
     let has_owner = |set: &str| shared.iter().any(|other| first_word(other) == first_word(set));

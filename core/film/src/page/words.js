@@ -147,7 +147,7 @@ export function headline(film, step) {
     case KIND.called: return `${who} asks ${to}: ${said}`;
     case KIND.returned: return `${who} hears from ${from}: ${packet < 0 ? '' : answer(film, packets.value[packet])}`;
     case KIND.gaveUp: return `${who} gives up waiting for the answer to call ${detail}`;
-    case KIND.dropped: return `${what} from ${from} to ${to} does not arrive: ${DELIVERIES[packets.delivery[packet]]}`;
+    case KIND.dropped: return `${what} from ${from} to ${to} does not arrive: ${DELIVERIES[packets.delivery[packet]].split(': ').at(-1)}`;
     case KIND.duplicated: return `${what} from ${from} to ${to} is duplicated`;
     case KIND.action: return film.lanes.length - 1 === steps.lane[step] ? names[detail] : `${who}: ${names[detail]}`;
     default: return names[detail];

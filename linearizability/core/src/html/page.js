@@ -212,7 +212,8 @@ const move = (part) => show(from + (to - from) * part, to + (to - from) * part);
 function choose(it) {
   chosen = it;
   if (it) {
-    const interval = `called at ${withUnit(it.call)}, ${it.end === null ? 'no response' : `returned at ${withUnit(it.end)}`}`;
+    const end = it.end === null ? 'no response' : `returned at ${withUnit(it.end)}`;
+    const interval = `called at ${withUnit(it.call)}, ${end}${data.times ? ' (counted from the first call)' : ''}`;
     const place = it.place === null ? '' : `; number ${it.place + 1} of the order`;
     $('details').textContent = `line ${it.line}, client ${data.clients[it.lane]}: ${marked(it)}; ${interval}${place}`;
     top_ = it.lane - it.lane % PAGE;
@@ -302,7 +303,7 @@ $('page').onchange = (event) => { top_ = Number(event.target.value); draw(); };
 addEventListener('resize', draw);
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw);
 
-document.title = $('title').textContent = `${data.title}: ${operations.length} operations`;
+document.title = $('title').textContent = `${data.title}: ${operations.length} operation${operations.length === 1 ? '' : 's'}`;
 $('verdict').textContent = stuck ? `✗ Not linearizable. ${conflictInWords()}` : `${data.verdict}. ${data.reason}`;
 $('walk').textContent = `n and p go through ${stuck ? 'the counterexample' : 'the order'}.`;
 for (const item of document.querySelectorAll('.of-violation')) item.hidden = !stuck;

@@ -4,7 +4,7 @@ use synod_kv::{Command, Key, Value};
 /// The names of the keys 0, 1 and 2. The others are `k3`, `k4`, and so on.
 const NAMES: [&str; 3] = ["x", "y", "z"];
 
-const EXAMPLES: &str = "x=1, get x, y+=a, delete z, cas k3 1 2";
+const EXAMPLES: &str = "x=1, get x, y+=a, z=\"a b\", delete z, cas k3 1 2";
 
 /// Returns the short name of a key: `x`, `y`, `z`, `k3`, and so on.
 pub fn name(key: Key) -> String {
@@ -61,6 +61,8 @@ fn parse(text: &str) -> Option<Command> {
 fn value(text: &str) -> Option<Value> {
     match text.trim().parse() {
         Ok(number) => Some(Value::Number(number)),
+        // `1.` and `1.5` are no whole numbers, and were hardly meant as texts.
+        Err(_) if text.trim().parse::<f64>().is_ok_and(f64::is_finite) => None,
         Err(_) => unquoted(text).map(Value::Text),
     }
 }
@@ -72,7 +74,7 @@ fn unquoted(text: &str) -> Option<String> {
         return (!inside.contains('"')).then(|| inside.to_owned());
     }
 
-    let is_separator = |letter: char| letter.is_whitespace() || ",;=\"".contains(letter);
+    let is_separator = |letter: char| letter.is_whitespace() || ",;=\"'".contains(letter);
     (!text.is_empty() && !text.contains(is_separator)).then(|| text.to_owned())
 }
 
@@ -88,9 +90,18 @@ mod tests {
         for text in ["x = 1", "put 0 1", "k0=1"] {
             assert_eq!(parse_request(text), Ok(Command::Put { key: 0, value: Value::Number(1) }), "{text}");
         }
-        for text in ["", "x=", "=1", "w=1", "x==1", "x=1, y=2", "get", "k99999999999999999999=1"]
-            .into_iter()
-            .chain(["x=1, get x", "x=1 get x", "x=1;", "y+=a b", "put x 1,", "x=\"a", "x=\"a\", y=\"b\""])
+        for text in
+            ["", "x=", "=1", "w=1", "x==1", "x=1, y=2", "get", "k99999999999999999999=1"].into_iter().chain([
+                "x=1, get x",
+                "x=1 get x",
+                "x=1;",
+                "x=1.",
+                "x='a'",
+                "y+=a b",
+                "put x 1,",
+                "x=\"a",
+                "x=\"a\", y=\"b\"",
+            ])
         {
             assert_eq!(parse_request(text), Err(EXAMPLES.to_owned()), "{text}");
         }
