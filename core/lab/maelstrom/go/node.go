@@ -1,5 +1,5 @@
 // Package node helps to write a node for `synod maelstrom` or Maelstrom.
-// The manual is docs/stepped-mode.md in Synod's repository.
+// The manual is docs/any-language.md in Synod's repository.
 //
 //	n := node.New()
 //	node.Handle(n, "echo", func(m node.Message, body struct{ Echo any }) {

@@ -2,11 +2,14 @@
 //!
 //! The program returns its state with each step and accepts any earlier state back, so `synod-model-check`
 //! can explore it like a node in Rust. The search is breadth first, so a counterexample is a shortest one.
-//! `docs/stepped-mode.md` is the guide.
+//! `docs/any-language.md` is the guide.
 //!
 //! The program's steps are cached, and the model's nodes reach that cache through the thread-local
 //! `SEARCH_CONTEXT`. To detect lost updates, the checker lets the cluster recover without faults, and then
 //! sends each node a last read.
+//!
+//! That recovery is one schedule, so a node that needs more rounds than it has is reported as wrong. Two
+//! replies to one request are compared only if the step that receives it sends both.
 mod steps;
 mod clients;
 mod model;

@@ -5,6 +5,10 @@
 //! leave the others' times as they are.
 //!
 //! A `purpose` constant keeps each kind of draw in its own random stream.
+//!
+//! Nodes start within 100 ms, so that generators that are seeded from the clock differ. Each message waits
+//! for up to 0.1 ms, and one in 32 for up to 2 ms, so that nodes that retry drift apart. It then travels for
+//! 0.12 ms, plus the latency.
 use std::time::Duration;
 
 use clap::ValueEnum;

@@ -1,7 +1,7 @@
 //! Programs that say when a step is done. Their timers and durable records are messages to the address
 //! `synod`.
 //!
-//! `docs/stepped-mode.md` describes the protocol. [`start`] keeps a program's timers in virtual time.
+//! `docs/any-language.md` describes the protocol. [`start`] keeps a program's timers in virtual time.
 //! [`Session`] only exchanges lines, for a caller that chooses the timers itself, such as a model checker.
 use std::{
     collections::{BTreeMap, HashMap},

@@ -11,6 +11,14 @@
 //!    earliest deadline of a parked thread is the step's [`wake`](crate::Output::wake).
 //!
 //! Computing takes no virtual time, and a thread is never interrupted between two system calls.
+//!
+//! The program sees one CPU and the date 14 November 2023, and a polling loop is slowed to one poll a
+//! millisecond. It cannot run under a debugger or use `sudo`, and `/proc/$$` does not exist. Its environment
+//! lacks the terminal's variables, and `JAVA_TOOL_OPTIONS` defaults to `-XX:-UsePerfData`.
+//!
+//! Files, `/proc`, thread ids, `$!`, `rdtsc` and `rdrand` (which GCC's `std::random_device` uses) stay real.
+//! Runs also differ with `go run`, when Python first writes `__pycache__`, and for Node in a container that
+//! forbids `personality`, as Docker does.
 use crate::{Launch, Program, Stopped};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

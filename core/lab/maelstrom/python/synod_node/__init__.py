@@ -1,4 +1,4 @@
-"""Write a node for `synod maelstrom` or Maelstrom. The manual is docs/stepped-mode.md in Synod's repository.
+"""Write a node for `synod maelstrom` or Maelstrom. The manual is docs/any-language.md in Synod's repository.
 
 from synod_node import Message, Node
 
