@@ -16,60 +16,19 @@ UNITS = {"s": 10**9, "ms": 10**6, "us": 10**3, "ns": 1}
 
 
 def commands(synod: Path, notes: Toml) -> list[str]:
-    top = program.ask(synod, "-h")
-    names = subcommands(top)
-    if not names:
-        raise Missing(f"`synod -h` lists no commands. It says: {top.strip()}")
-    demand_notes(notes, "guides", names)
-    lines = [f"Unless its entry says otherwise, a command has these exit codes: {exit_codes(top)}"]
-    for name in names:
-        lines += ["", f"## {name}", *command(synod, [name], top), "", f"See {notes.line('guides', name)}."]
-    return lines
+    said = program.ask(synod, "-h")
+    purposes = listed_commands(said)
+    if not purposes:
+        raise Missing(f"`synod -h` lists no commands. It says: {said.strip()}")
+    demand_notes(notes, "guides", list(purposes))
+    rows = ([f"[`{name}`]({notes.line('guides', name)})", purpose] for name, purpose in purposes.items())
+    return table(["command", "purpose"], rows)
 
 
-def command(synod: Path, words: list[str], outer: str) -> Iterator[str]:
-    """Describes a command and its subcommands. What `outer`, the help of the enclosing commands, says is not repeated."""
-    text = program.ask(synod, *words, "-h")
-    usage = re.search(rf"^Usage: .*? {re.escape(' '.join(words))}( .*|)$", text, re.MULTILINE)
-    if not usage:
-        raise Missing(f"`synod {' '.join(words)} -h` shows no usage. It says: {text.strip()}")
-    arguments = re.sub(r" \[OPTIONS\]|[<>]", "", usage[1])
-    yield ""
-    yield f"**`synod {' '.join(words)}{arguments}`**: {text.splitlines()[0].removesuffix('.')}."
-    if own := [it for it in options(text) if it not in options(outer)]:
-        yield f"Options: {', '.join(own)}."
-    if (codes := exit_codes(text)) and codes not in outer:
-        yield f"Exit codes: {codes}"
-    for name in subcommands(text):
-        yield from command(synod, [*words, name], outer + text)
-
-
-def subcommands(text: str) -> list[str]:
-    """Returns the names in the lists above the options. The program's own help has one list for each use."""
-    lists = re.findall(r"^(?!Arguments:)\S.*:\n((?:  .*\n)+)", text.partition("\nOptions:\n")[0], re.MULTILINE)
-    listed = "".join(lists)
-    return [name for name in re.findall(r"^  (\S+)", listed, re.MULTILINE) if name != "help"]
-
-
-def options(text: str) -> list[str]:
-    """Returns each option with its values, its default, and the option that its help names in a leading `With --NAME:`."""
-    found = []
-    for option, rest in re.findall(r"^  (?:-\w, |    )?(--?\w\S*(?: \S+)*)(.*)", text, re.MULTILINE):
-        values = re.search(rf"\[possible values: ([^]]{{1,{LONGEST_VALUE}}})\]", rest)
-        shown = re.sub("<.*>", values[1].replace(", ", "|"), option) if values else option
-        defaults = re.findall(r"\[default: (.*?)\]", rest)
-        # Only the help's own sentences say which of several defaults applies.
-        notes = ["several defaults; see `--help`"] if len(defaults) > 1 else defaults
-        if needed := re.match(r" *With (--[\w-]+):", rest):
-            notes.append(f"only with {needed[1]}")
-        text = re.sub(r"(?<= )--[\w-]+", r"`\g<0>`", "; ".join(notes))
-        found.append(f"`{re.sub('[<>]', '', shown)}`" + (f" ({text})" if text else ""))
-    return found
-
-
-def exit_codes(text: str) -> str:
-    found = re.search(r"^(?:The e|E)xit codes[^:\n]*: (.+(?:\n.+)*)", text, re.MULTILINE)
-    return " ".join(found[1].split()) if found else ""
+def listed_commands(text: str) -> dict[str, str]:
+    """Returns the purpose of each command in the lists above the options. A purpose may wrap."""
+    entries = re.findall(r"^  (\S+) +(.*(?:\n   .*)*)", text.partition("\nOptions:\n")[0], re.MULTILINE)
+    return {name: " ".join(purpose.split()) for name, purpose in entries if name != "help"}
 
 
 def settings(synod: Path, notes: Toml, algorithms: list[str]) -> list[str]:

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from doc_tables.reference import NOTES, options
+from doc_tables.reference import NOTES, listed_commands
 from doc_tables.tables import PAGES
 
 SCRIPTS = Path(__file__).resolve().parent.parent
@@ -36,14 +36,10 @@ paper = "Q"
 page = "a/README.md#a"
 lecture = "a crash"
 """,
-    NOTES: '[guides]\nkv = "the store"\n[settings]\nnodes = "how many"\n"nemesis.CLASS" = "when"\n',
+    NOTES: '[guides]\nkv = "store.md"\n[settings]\nnodes = "how many"\n"nemesis.CLASS" = "when"\n',
     "synod": """#!/bin/sh
-common='  -h, --help  Help\\n\\nExit codes: 0 holds.\\n'
-node='      --node <N>  A node [default: 1]\\n'
 case "$*" in
--h) printf "Synod\\nRun a cluster:\\n  kv  Store\\n\\nOther:\\n  help  Help\\n\\n$common" ;;
-'kv -h') printf "Store\\nUsage: x kv [OPTIONS] <COMMAND>\\nCommands:\\n  get  Read\\n\\n$node$common" ;;
-'kv get -h') printf "Read\\nUsage: x kv get <KEY>\\n$node  -r, --raw  Raw\\n\\nExit codes: 1 absent.\\n" ;;
+-h) printf "Synod\\nRun a cluster:\\n  kv  Store\\n" ;;
 *--out=run) mkdir run; echo '{"node_config":{"k":"'$2'","a":{"b":{"secs":1,"nanos":5000000}}}}' >run/trace.jsonl ;;
 *) echo 'no predicate "unknown"; valid names: none
 no setting "unknown"; valid names: nodes, nemesis.crash, nemesis.one-way
@@ -127,22 +123,15 @@ class Tables(unittest.TestCase):
             "README.md": "| `one` | a \\| b | P | [a](a/README.md) | [A](tla/a/A.tla) | `first` |\n| `2pc` |",
             "docs/teaching.md": "| Free | 2 hours | Python, Go or Rust |\n| [`first`](../teaching/courses/first/",
             "docs/lectures.md": f"|---|---|\n| `one`, `2pc` | a crash |\n{END}after\n",
-            "docs/commands.md": "Options: `--node N` (1).\n\n**`synod kv get KEY`**: Read.\n"
-            "Options: `--raw`.\nExit codes: 1 absent.\n\nSee the store.\n",
+            "docs/commands.md": f"|---|---|\n| [`kv`](store.md) | Store |\n{END}",
             "docs/settings.md": "| **node:** `k=2pc`, `a.b=1005ms`<br>**load:** `x`, `y`<br>**threshold:** `t` |\n",
         }.items():
             self.assertIn(rows, self.read(page))
         self.assertIn("| `nodes` | how many | 5 |\n| `nemesis.CLASS` | when | |\n\n", self.read("docs/settings.md"))
 
-    def test_an_option_keeps_its_whole_default_its_values_and_its_condition(self) -> None:
-        for text, shown in {
-            "Folder [default: out, or that of --b]": "`--a X` (out, or that of `--b`)",
-            "Of a key [default: no value], or of a counter [default: 0]": "`--a X` (several defaults; see `--help`)",
-            "With --b: a limit [default: 30s]": "`--a X` (30s; only with `--b`)",
-            "Order [default: up] [possible values: up, down]": "`--a up|down` (up)",
-            f"Name [possible values: {'long, ' * 9}list]": "`--a X`",
-        }.items():
-            self.assertEqual(options(f"      --a <X>  {text}"), [shown])
+    def test_the_commands_come_from_all_lists_of_the_help(self) -> None:
+        text = "Test:\n  run  One\n       seed\n\nOther:\n  man   Pages\n  help  Help\n\nOptions:\n  -h  Help\n"
+        self.assertEqual(listed_commands(text), {"run": "One seed", "man": "Pages"})
 
     def test_the_notes_have_exactly_the_programs_names(self) -> None:
         self.write(NOTES, FILES[NOTES].replace("kv =", "vk ="))
