@@ -1,4 +1,8 @@
 //! The events in the logs of a real program, as they were read. See `docs/logs.md`.
+//!
+//! A first or last line that is cut, as by rotation, is left out with a note. Any other line that may be a
+//! damaged event rules out the verdict "holds". If such lines are half of a file's events, they rule out
+//! "violated" too.
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     fmt, mem,

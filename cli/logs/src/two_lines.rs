@@ -1,5 +1,8 @@
 //! Reads the format of GoVector and ShiViz: a line with a process and its clock, and one with the text, in
 //! either order.
+//!
+//! A text has one line. If it looks like an event, a note says that it was taken for a text. In a file with
+//! hardly any texts, such a line is an event if it continues the count of its process.
 use std::{cell::LazyCell, collections::HashSet};
 
 use crate::{

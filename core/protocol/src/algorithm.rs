@@ -32,6 +32,8 @@ pub trait Algorithm: Sized + 'static {
     const MIN_NODES: u32 = 1;
 
     /// Whether nodes [sign](crate::Effects::sign) statements. Real nodes then start only with keys.
+    ///
+    /// Keep signatures out of `Node::View`, because a timeline reruns a real trace without the keys.
     const SIGNS: bool = false;
 
     /// Whether this is one of Synod's own algorithms with Synod's own types. Their fields and variants keep

@@ -3,6 +3,8 @@
 //! A client still has one call open at a time. Each arrival takes an idle client, or a new one if all are
 //! waiting. So sessions and history checkers see ordinary clients, and about as many as there are calls in
 //! progress.
+//!
+//! A workload that gives clients roles by their number therefore gets another mix of calls.
 use std::{fmt, time::Duration};
 
 use synod_protocol::{Time, distribution::exponential};

@@ -20,6 +20,9 @@ type LargeRead<N> = fn(&mut Draws) -> <N as Node>::Request;
 /// plus one timeout of a client for each node. Half of these runs first have crashes or partitions. They
 /// also get half of [`SERVES_WITHIN`](crate::Simulated::SERVES_WITHIN), and the time for 24 missed values.
 ///
+/// A sweep with a scenario, other settings or fewer faults makes these runs only if you set
+/// `large_values.share`.
+///
 /// [`reads`](Self::reads), [`bounded_memory`](Self::bounded_memory) and
 /// [`resumes_transfers`](Self::resumes_transfers) promise more, and each changes some of these runs.
 ///
@@ -118,6 +121,7 @@ impl<N: Node> LargeValues<N> {
     /// In an eighth of the runs, clients write 500 values, and give each call up after 100 ms. A node may
     /// hold six times the state for its snapshots, and 128 further values for its log and its queues. More
     /// violates `Bounded Memory`. A node's bytes are those that its `Hash` reads. Shared data counts once.
+    /// The answers that it has sent do not count, nor do the buffers of a real node.
     #[must_use]
     pub fn bounded_memory(mut self, state_values: usize) -> Self {
         self.scale.state_values = Some(state_values);

@@ -5,6 +5,9 @@ use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Signature, Step, Viol
 use synod_simulator::Draws;
 
 /// The Byzantine faults that an algorithm tolerates. By default, it tolerates none.
+///
+/// In a run, each Byzantine node takes the place of a damaged disk, and no disk is wiped by default.
+/// Shrinking keeps the size of the cluster. Coverage goals see twins too, and can ask `nodes.is_liar(place)`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Byzantine {
     /// The algorithm is safe and live with this many Byzantine nodes. With more, a run checks only safety.

@@ -71,6 +71,21 @@ pub(super) fn shrink_time_limit() -> Option<Duration> {
 /// `node.*`, `search.*`, `mixed.*`, `liars.*`, `old_disk.*`, `large_values.*`, and `set("liveness.operations", 0)`, which
 /// turns the liveness check off. With other settings or fewer faults they are skipped, and the sweep says so.
 ///
+/// Most untimed runs have three or five nodes, unless you set their number. The result of a guided search
+/// depends only on the seed, `search.steps` and `search.memory`. An interrupted search counts as a seed that
+/// was not run.
+///
+/// # Old disks
+///
+/// A run boots at most one old disk, and replaces no disk after that. Diagrams call its process `old n2`,
+/// while replay files and timelines give it the number after the last node. Timed runs, model checks and
+/// algorithms with links like TCP lack this fault.
+///
+/// From that boot on, an `invariant` sees all nodes but the old process, and Confirmed Reads is not checked.
+/// An `Observer` stops, with the invariants that are paired with it, unless its `handles_old_disks` returns
+/// true. The clients' history is checked as always, and so are liveness and convergence once the old process
+/// is switched off.
+///
 /// # Mixed settings
 ///
 /// One seed in four adds a *mixed run*, in which some nodes have new values of the settings that
@@ -103,6 +118,10 @@ pub(super) fn shrink_time_limit() -> Option<Duration> {
 /// `node.*`, `mixed.*`, `liars.*`, `search.*` and `old_disk.*`.
 ///
 /// A mixed run ignores `require.*`, and does not count in the summary's totals.
+///
+/// With a scenario or fewer faults, there are mixed runs only if you give a `mixed.*` setting. If you give
+/// both values (`mixed.node.NAME`) and boots (`mixed.n1`), the timed run itself is mixed. Such a run cannot
+/// be validated against a spec, or continued in the debugger.
 #[derive(Clone, Debug)]
 pub struct Sweep {
     /// The algorithm under test, with its type erased.
