@@ -1,9 +1,6 @@
 //! The kinds of check that `scripts/tlc` runs with TLC.
 use synod_tla::{Edit, Engine, Model, Module, Reach, SpecDir, TlaError, Verdict};
 
-/// The command of a folder's README, up to the name of the module.
-const COMMAND: &str = r#"java -cp "$TLA2TOOLS_JAR" tlc2.TLC "#;
-
 #[derive(Clone, Copy)]
 pub(crate) enum Check<'a> {
     /// The model's result matches `expected.toml`.
@@ -12,7 +9,7 @@ pub(crate) enum Check<'a> {
     Edit(&'a Model, &'a Edit),
     /// The models of this folder cover every part of its specs, except those in `unreached.toml`.
     Reach(&'a str),
-    /// The model in this folder's README holds with TLC's defaults, which include the search for deadlocks.
+    /// The README's first model of this folder holds with TLC's defaults, which search for deadlocks too.
     Readme(&'a str),
     /// This module of `tests/specs`, which states how TLC compares values, holds under TLC itself.
     Fixture(&'a str),
@@ -32,7 +29,7 @@ impl Check<'_> {
             Check::Model(model) => model.cfg.clone(),
             Check::Edit(model, edit) => format!("{}, if {}", model.cfg, edit.what),
             Check::Reach(folder) => format!("{folder}/unreached.toml"),
-            Check::Readme(folder) => format!("{folder}/README.md"),
+            Check::Readme(folder) => format!("README.md, the model of {folder}"),
             Check::Fixture(module) => format!("tests/specs/{module}.tla"),
         }
     }
@@ -50,9 +47,11 @@ impl Check<'_> {
                 holding => Err(format!("it does not break {}", holding.join(", "))),
             },
             Check::Readme(folder) => {
-                let readme = specs.read(&self.name())?;
-                let Some(module) = readme.lines().find_map(|line| line.strip_prefix(COMMAND)) else {
-                    return Ok(Err(format!("it has no line `{COMMAND}MODULE`")));
+                let readme = specs.read("README.md")?;
+                let row = format!("| `{folder}` | `");
+                let Some(module) = readme.lines().find_map(|line| line.strip_prefix(&row)?.split('`').next())
+                else {
+                    return Ok(Err(format!("no row begins with {row}MODULE`")));
                 };
                 check_with_default_cfg(specs, &format!("{folder}/{module}.tla"))?
             }

@@ -74,6 +74,22 @@ mod verdict;
 /// # Errors
 /// The spec or a line is invalid, or the log leaves too many states possible.
 ///
+/// # How a line is read
+/// The action may be nested in another, or belong to an instance (`I!Send`). A member beside it is a
+/// parameter, or else a variable, if their names agree apart from case and separators. An object without an
+/// action is skipped with a warning. In a partial observation, sets and sequences still have all their
+/// elements. In a whole one, an extra key is a violation if the spec uses it, and a missing key if the
+/// function's keys have changed since the initial state.
+///
+/// # Logs that get no verdict
+/// - The log has no step, or only `Next` without `state`, or all lines of one of several logs were skipped.
+/// - A skipped line may be a step: it names an action in another member, mentions one that no log has, has a
+///   variable without an action, or is cut off before the log ends.
+/// - A member such as `vars.token`, `State` or `arguments` looks like values that its line lacks, or no line
+///   has a member that the options map to a value.
+/// - A finite log may violate a property that is no invariant or action property.
+/// - A property cannot be evaluated, only some fitting behaviours violate it, or too many fit to check them.
+///
 /// # Lines that cannot be judged
 /// A line that does not fit is "not checked" if that may depend on a `CHOOSE` with several candidates, or
 /// after an evaluation error in some of the possible states. A `CHOOSE x \in S : TRUE` that only orders a
@@ -132,6 +148,9 @@ fn validate(module: &Module, logs: Vec<NamedLog<'_>>, options: &LogOptions) -> R
 #[non_exhaustive]
 pub struct LogOptions {
     /// These actions may happen any number of times before each line, without a line of their own.
+    ///
+    /// While they lead to few states in a single log, all are tracked, which decides the properties.
+    /// Otherwise they are taken only where a line does not fit without them.
     pub unlogged: Vec<String>,
     /// Validation gives up when more states than this are possible at one line. The default is 10,000. The
     /// work that a search through several logs may do grows with it.
@@ -142,6 +161,9 @@ pub struct LogOptions {
     pub partial: bool,
     /// The roles of members, each as `[ACTION:]PATH=ROLE`. A role is `action`, `node`, `time`, `args`,
     /// `state`, `arg:NAME`, `var:NAME`, `json` or `ignore`.
+    ///
+    /// The role `json` is for a string that contains JSON. The role `node` serves `own`, and a parameter
+    /// called `node` or `self`.
     pub members: Vec<String>,
     /// The actions that texts stand for, each as `TEXT=ACTION` or `TEXT=ignore`.
     pub actions: Vec<String>,
@@ -152,6 +174,10 @@ pub struct LogOptions {
     /// The member `node` for the lines of each log.
     pub nodes: Vec<String>,
     /// If this is set, a line comes after each line of another log whose time is earlier by more than this.
+    ///
+    /// A time is a date as in RFC 3339 or Python's `asctime`, a number of seconds, or a Unix time in ms, µs
+    /// or ns. A date without a zone counts as UTC. The members `time`, `timestamp`, `ts`, `@timestamp`,
+    /// `asctime` and `created` are known as times.
     pub clock_skew: Option<Duration>,
 }
 

@@ -4,6 +4,9 @@
 //! The translator records two checksums: one of its printed syntax tree, and one of the translation. The
 //! submodules reproduce that tree, except for procedures, added labels and renamed symbols. For those, the
 //! translator itself runs on a copy.
+//!
+//! It also runs for an algorithm with options. A line break within an expression counts as an edit, and a
+//! translation made with `-debug` or `-version 1.4` may be called stale.
 mod tokens;
 mod parse;
 mod print;

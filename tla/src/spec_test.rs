@@ -64,6 +64,13 @@ pub use simulation::Simulation;
 ///
 /// The test ignores the invariants and properties of the cfg. [`Module::check`] checks those.
 ///
+/// # Names of steps
+///
+/// `Next == \E n \in Node : Send(n) \/ Tick` gives the driver `Send(n1)` or `Tick`, and
+/// `Next == Guard /\ (A \/ B)` gives it `A` or `B`. A disjunct without a name gets that of the enclosing
+/// definition. `Put == \E v \in Value : x' = v` is one step `Put` for each `v`, and `step.var("x")` reads the
+/// result that the test aims at. [`actions`](Self::actions) selects other names.
+///
 /// # If the spec allows several results
 ///
 /// - The closure of `run` is asked for each initial state, and reads it with `initial.var("x")`. It may also
@@ -123,7 +130,8 @@ impl SpecTest {
     }
 
     /// Limits the steps of all paths together, where making an object is a step too. A model that needs more
-    /// is sampled. The default is 200,000.
+    /// is sampled: half of the steps cover the transitions near the initial states, and half go to random
+    /// walks. The default is 200,000.
     pub fn max_steps(self, max_steps: usize) -> Self {
         SpecTest { max_steps, ..self }
     }

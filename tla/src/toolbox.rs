@@ -1,4 +1,7 @@
 //! Reads what the TLA+ Toolbox keeps outside of a saved model, such as `Spec.toolbox/Model_1/MC.cfg`.
+//!
+//! The setting for deadlocks is in the `.launch` file beside the model's folder. Synod does not generate the
+//! folder from that file, and reads no cfg inside a module.
 use std::path::{Path, PathBuf};
 
 use crate::{TlaError, cfg, module::texts_from, translate::layout};

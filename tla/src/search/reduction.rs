@@ -4,6 +4,16 @@
 //! whole class shares. So every counterexample is a real behaviour. A cycle of classes need not be one, which
 //! is why liveness is never checked on them.
 //!
+//! - The counts are TLC's, unless the states of a class have different futures, or the cfg has both
+//!   reductions.
+//! - A symmetry is proved unless a constant singles out a model value, or the spec has a `ToString`, or a
+//!   `CHOOSE` or a fold meets several candidates with model values. It is then tested on each state, or after
+//!   TLC on the first 100,000.
+//! - A symmetry of over 50,000 permutations, or of anything but model values, is ignored with a warning. So
+//!   is a view that is a constant or a Boolean.
+//! - If only the view makes a model finite, the search for liveness ends at the memory limit.
+//! - Simulations, model-based tests and trace validation use neither reduction. Mutation uses both.
+//!
 //! ```text
 //! a plain row      [variables…]               the variables are the key
 //! a row with key   [variables…, level, key…]  the key is the canonical state, or the number of its view

@@ -14,6 +14,25 @@ pub(crate) struct Location {
 
 /// A construct that the built-in engine does not support, and its location. It may also be a mistake, which
 /// TLC will report.
+///
+/// A construct matters only if the model uses it. These are left to TLC:
+///
+/// - Nested modules, `!` before a label, `Reals`, and modules with Java code.
+/// - `\cdot`, building a set of over a million elements, filtering a product of over 100 million, values
+///   nested over 2,000 deep, and a recursion over 1,000 deep.
+/// - A recursion that passes on a new `LAMBDA` or a variable to assign, or has `ENABLED` and a primed
+///   argument.
+/// - An action that reaches `ENABLED`, `WF` or `SF` of an instance through an argument or a `LET`.
+/// - An `Assert` that fails within a `\A`, a constructor or a recursion.
+/// - Over 200 nested expressions (1,000 with definitions expanded), 1,000 operators in a chain, 5,000 items
+///   in a list, `CASE`, `EXCEPT`, `UNCHANGED` or quantifier, or 400,000 parts in all.
+/// - A `CHOOSE`, fold or `SetToSeq` whose result depends on an uncertain order, as of computed strings or
+///   those without a letter.
+/// - A comparison that a difference in nested types decides, and liveness if a step changes a value's type.
+/// - A specification other than `Init /\ [][Next]_v` with `WF` and `SF`, and a property that is not made of
+///   `[]`, `<>`, `~>`, `IF`, quantifiers, `[][A]_v` and fairness.
+/// - A cfg with `POSTCONDITION`, `_POSSIBLE`, `_PERIODIC` or `_RL_REWARD`, or one that replaces an operator
+///   of a community module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
     /// The file with the construct, which need not be the root module.

@@ -4,6 +4,18 @@
 //! Their texts are in `library/`. They give the results of TLC, which runs Java code for many of their
 //! operators, and they rest on the module `Primitives`, which `primitives` translates. Their names are in
 //! angle brackets, as in `<Folds>`, so a user's file never takes the place of one that they import.
+//!
+//! - The community modules are those of the commit `a8068a4`.
+//! - `TLC` lacks `TLCSet`, `JavaTime` and `Any`. `TLCGet` takes only `"level"`, which is 1 in an initial
+//!   state, and `ToString` only a number, a Boolean or a model value. `RandomElement` picks the same elements
+//!   in each run, and other ones than TLC; in a simulation, those of actions follow the seed.
+//! - `IOUtils`, `CSV`, `Json`, `SVG`, `GraphViz`, `Statistics`, `VectorClocks`, `TLCExt`, `Toolbox` and
+//!   `Randomization` have only `AssertEq`, `TLCNoOp`, `TLCCache` and `RandomSubset`. Any other operator is
+//!   refused when a call is reached.
+//! - A file beside the spec comes before a built-in module of its name. But TLC's Java code can differ from a
+//!   definition, so such operators are replaced in that file too, with a warning.
+//! - A module may redefine a name from a built-in community module. If two imported modules define a name,
+//!   the first counts, with a warning.
 use super::{
     Location, Modules, SpecError, files,
     instances::ModuleGroup,

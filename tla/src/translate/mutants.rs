@@ -7,6 +7,10 @@
 //! The edits turn a guard into `TRUE`, flip a comparison, turn `\A` into `\E`, widen the set of an `\E`, and
 //! drop an assignment. The module `values` adds those that alter an assigned value. Spans are ranges of token
 //! indices.
+//!
+//! Only the steps and their fairness change, also in imported modules. Modules named `MC…` are taken for
+//! bounds and left alone. A property that uses an action, as `[][Next]_vars` does, follows the mutant, so a
+//! spec cannot catch its mutants by quoting itself.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
