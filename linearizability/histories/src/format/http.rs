@@ -7,6 +7,8 @@
 //! | 409, 412 | it says nothing | a compare-and-set found something else, and nothing else took effect |
 //! | other 4xx | it says nothing | it did not take effect |
 //! | 408, 429, 499, all others, 0 | it says nothing | it may have taken effect |
+//!
+//! In a log without any 2xx, 0 may be an `errno`, so the user must say what it means.
 use crate::{Output, function::Function};
 
 /// The outcome of an operation.

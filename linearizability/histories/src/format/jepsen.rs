@@ -3,6 +3,20 @@
 //!
 //! The value in the completion overrides that in the call, even for a write: a client may choose it after the
 //! call.
+//!
+//! A process that goes on after `:info` is a new client. Values other than integers and strings are compared
+//! as text. Pairs of a version and a value are a `versioned-kv`, unless the model is `cas-register`.
+//!
+//! # Workloads
+//!
+//! - The order within a queue's `drain` is checked by the times of the enqueues if other events lie within
+//!   it. A repeated value or a concurrent enqueue may then leave it undecided. Unlike in `total-queue`, a
+//!   dequeue of unknown outcome excuses one missing value.
+//! - A read of a set may list an element only as often as it was added. A read of nil from a set or a counter
+//!   counts as an unfamiliar word.
+//! - An extra account of a bank passes if it is empty.
+//! - Anybody may release a `lock`, and only its owner a `fenced-lock`. If a pass depends on that, the user
+//!   must name the model.
 use std::ops::ControlFlow;
 
 use super::{

@@ -7,6 +7,8 @@
 //!
 //! An *unread* column is one whose name the reader does not know, such as `path`. If it is really a key,
 //! ignoring it merges separate objects and may produce a false violation.
+//! `History::read` cannot check a history, so it refuses a column that splits an object until the legend
+//! gives it a role.
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use super::{

@@ -3,6 +3,7 @@
 //!
 //! The word is the file's notation for no value if it has no quotes, no operation writes it, and reads report
 //! a missing value in no other way.
+//! The words are `null`, `nil`, `None`, `(nil)`, `<nil>`, `(null)` and `\N`.
 use super::{columns::Column, csv::is_null, doubts, fields::yes_or_no, http::Outcome, row::Row};
 use crate::{Output, hash::FastSet};
 

@@ -4,6 +4,11 @@
 //! An unfamiliar word counts as an unknown outcome, which never causes a false violation but may hide a real
 //! one. So the [`Tally`] marks such words, and `synod lin` tries their other meanings before it reports a
 //! pass. `History::read` refuses them.
+//!
+//! `false` and `fail` may mean a timeout, a refusal, a missing key or a false condition, separately for each
+//! operation. A text in a column of errors may mean anything but success, unless it is a null, `0`, `false`
+//! or `OK`. A `delete` that reports "not found" may have removed the key in an earlier attempt. `synod lin`
+//! asks without trying if there are over four statuses, 200 errors, or a million operations in all tries.
 use std::str::FromStr;
 
 pub use super::legend::{argument, flag, matches};

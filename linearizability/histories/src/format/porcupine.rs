@@ -9,6 +9,8 @@
 //!
 //! The types of input and output are defined by the program that recorded them: see [`members`]. An operation
 //! without a return time, or with the maximum one, got no response.
+//! An absent key is nil or the empty string. With `Version` and `Err`, the store is a `versioned-kv`, and
+//! `ErrMaybe` may mean either outcome.
 //!
 //! Porcupine is a linearizability checker in Go. The file is read twice, because the meaning of a flag
 //! depends on whether any operation sets it.

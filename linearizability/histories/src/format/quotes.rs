@@ -1,4 +1,5 @@
 //! Keeps `true` apart from `"true"` and `1.5` from `"1.5"` in events. A `Value` holds both as the same text.
+//! In transactions, they are not told apart.
 use std::ops::ControlFlow;
 
 use super::{

@@ -22,6 +22,10 @@
 //! Other lines may come between the JSON objects, such as those of a log. They are left out and counted if
 //! they have nothing that an operation needs, besides a client. Any other line may be an operation that was
 //! damaged, so it is refused.
+//!
+//! Blanks in a key or a value count, unless the header or the operation's name is padded too. Sums and
+//! balances are numbers, with or without quotes. In JSON and EDN, `1.50` is `1.5`. If every `delete` returns
+//! `true`, that is an acknowledgement and no count, unless the user says otherwise.
 use super::{
     clocks,
     columns::Column,
