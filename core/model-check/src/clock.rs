@@ -2,6 +2,9 @@
 //!
 //! True time advances by one tick whenever a timer fires. The remaining [`Budget`] already counts those
 //! timers, so clocks add nothing to a state.
+//!
+//! A tick is the bound plus 1 ms, whatever the timer's delay. A replay waits for the delay instead, and takes
+//! 1 ms for each action, so it may read other times.
 use std::time::Duration;
 
 use synod_protocol::{Node, NodeId, Time};

@@ -1,5 +1,8 @@
 //! Restricts the crashes of a model check to those that an algorithm tolerates, and lets some of them lose
 //! the whole disk.
+//!
+//! As in a sweep, a disk is lost only while all other nodes are up and have rejoined. The scopes of chains,
+//! Chord and PBFT also crash the nodes that sweeps spare, because only progress depends on those.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Node, NodeId, Shared};

@@ -34,6 +34,8 @@ pub trait Watch<N: Node>: Value + Default {
     /// Checks what must hold when all nodes are up, nothing is in flight, and the network has lost nothing,
     /// so that every message was received. A crash may still have kept outputs from leaving. To explore that,
     /// use [`CrashModel::Both`](crate::CrashModel::Both).
+    /// The checker also calls this without nodes, to see whether it needs them. A violation cannot be
+    /// replayed, because no crash of a replay drops an output while later records survive.
     ///
     /// # Errors
     /// Returns the property that this state violates.

@@ -3,6 +3,10 @@
 //!
 //! These runs keep to the algorithm's fault model and workload, and not to the scope's budget and scripts. A
 //! small budget would waste most of their moves.
+//!
+//! The search first visits up to 100,000 states, or 5,000 if an observer must replay its paths. The untimed
+//! runs then take two million steps, or 300,000 if the search has finished, and the last third are a guided
+//! search. After that the search goes on to its limit. The runs depend on neither the clock nor the threads.
 use synod_model_check::Scope;
 use synod_simulator::Config;
 
