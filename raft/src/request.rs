@@ -14,6 +14,8 @@ mod format;
 #[non_exhaustive]
 pub enum Request<C> {
     /// Makes exactly these servers the members (§6). Learners get the log, and do not vote.
+    ///
+    /// A late duplicate is recognised for the last 16 clients that changed the members.
     ChangeMembers {
         /// All servers that are to vote, including those that already do.
         voters: Vec<NodeId>,

@@ -37,6 +37,10 @@ pub struct Settings {
 
     /// The leader writes its log while the followers write theirs, and heartbeats wait for no disk
     /// (dissertation §10.2.1).
+    ///
+    /// A leader whose disk hangs steps down after three quorum checks if the others commit without it, and
+    /// after 4 × 2^`max_backoffs` if a voter has only stored more entries. A disk that hangs on a snapshot is
+    /// noticed only after the next write. Until then the leader stays, and answers no reads.
     #[serde(default)]
     pub send_early: bool,
     /// How often the election timeout may double while elections end without a leader. Above 0, a campaign
@@ -61,6 +65,10 @@ pub struct Settings {
 
     /// Turns lease reads on, and states their assumption: no clock drifts by more than this many parts per
     /// million. `None`: each read is confirmed by a quorum, which needs no clock.
+    ///
+    /// A follower grants its shortest election timeout × (1 − drift) / (1 + drift), in steps of 0.1 ms and
+    /// for at most 104 s. With `None`, it grants nothing. A leader that has named a successor uses no lease
+    /// for the rest of its term. The TLA+ spec has leases only among servers with equal settings.
     pub lease_drift_ppm: Option<u32>,
     /// Followers answer reads, with a commit index that they get from the leader (dissertation §6.4).
     #[serde(default)]

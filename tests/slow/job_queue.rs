@@ -1,4 +1,4 @@
-//! A state machine of one's own on `synod_raft::Server`, swept under all faults. `docs/raft.md` sends its
+//! A state machine of one's own on `synod_raft::Server`, swept under all faults. Raft's README sends its
 //! readers here.
 //!
 //! The sweep checks Raft's invariants, and the clients' history against a queue.

@@ -1,4 +1,4 @@
-//! These tests use Raft's leases and settings from the command line, as `docs/raft.md` describes them.
+//! These tests use Raft's leases and settings from the command line, as its README describes them.
 use insta::assert_snapshot;
 
 use crate::{folder, has, prints, stdout, synod, usage_error};

@@ -1,5 +1,5 @@
-//! The scenarios of the MIT labs and of DSLabs, in virtual time. `raft/conformance.md` says which test stands
-//! for which of theirs.
+//! The scenarios of the MIT labs and of DSLabs, in virtual time. `conformance/README.md` says which test
+//! stands for which of theirs.
 mod world;
 mod clients;
 mod steps;

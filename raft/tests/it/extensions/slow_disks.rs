@@ -210,7 +210,7 @@ fn a_leader_stays_if_all_disks_are_slow_and_one_syncs_first() {
     assert_eq!(cluster.leader(), Some(1));
 }
 
-/// Reads do not show that a disk hangs: `docs/raft.md` states this limit.
+/// Reads do not show that a disk hangs: `Settings::send_early` states this limit.
 #[test]
 fn a_leader_whose_disk_hangs_on_a_snapshot_hands_over_after_the_next_write() {
     let mut cluster = with_leader(3, small_snapshots);
