@@ -27,6 +27,14 @@ use crate::{
 #[derive(Clone, Debug)]
 pub struct Options {
     /// Files, folders, and `-` for standard input. Input in gzip, deflate or zstd format is decompressed.
+    ///
+    /// Up to eight of these formats may be nested. Zstd must have no dictionary, and a window of at most 128
+    /// MiB. A format is known by its first bytes, or by its extension if it may have no signature.
+    ///
+    /// Input counts as binary if it has a NUL byte anywhere, or EBCDIC or many control characters in its
+    /// first 4 KiB. Except in a streaming job, a file is also refused if its last line or most of its lines
+    /// end with CR alone. A byte order mark is dropped at the start of any line, so that files may be joined
+    /// with `cat`.
     pub inputs: Vec<PathBuf>,
     /// The folder for the output. It must be empty.
     pub out: PathBuf,
@@ -103,6 +111,9 @@ pub struct Runner {
     pub options: Options,
     /// How many lines and keys that make a function panic may be skipped in all. One more fails the job. The
     /// default is 0. A streaming job never skips.
+    ///
+    /// The job also fails if a line was skipped and `map` emitted no pair, or if a key was skipped and the
+    /// output is empty.
     pub max_skipped: u64,
     /// Whether input that does not look like lines of text is read all the same, as with `--allow-binary`. By
     /// default it is refused.

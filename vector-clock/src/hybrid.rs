@@ -66,6 +66,11 @@ impl fmt::Display for Timestamp {
 /// timestamps lag by up to ten seconds, or are refused. A pause looks like such a step, so a program that
 /// pauses calls [`confirm`](HybridClock::confirm).
 ///
+/// If the wall clock is ahead at two readings in a row, or at a new clock's first, peers refuse the node even
+/// after it is corrected. Stop the node, and discard its stored bound and what it has stamped with the wrong
+/// time, which no peer has accepted. Wait for `max_drift_ms` plus the largest offset between the nodes'
+/// clocks, and start it with a new clock.
+///
 /// Timestamps rise even if the wall clock stands still or jumps back. They rise across restarts too, if the
 /// clock was made by [`restarted`](HybridClock::restarted): it gives no timestamp above a bound that is on
 /// disk, and continues above that bound when it comes back. So the disk is written once in a while, and not

@@ -18,6 +18,9 @@ use serde::{Deserialize, Deserializer, Serialize, de::Error};
 use crate::{ClockError, DecodeError, Dot, ProcessId, VersionVector};
 
 /// The concurrent values of one key at one server, with the context that a client gives back when it writes.
+///
+/// Values are never compared. If your format changes one, as JSON does with `Some(None)`, servers differ
+/// without an error.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct DottedVersionVectorSet<V> {
     #[serde(deserialize_with = "read_servers", bound(deserialize = "V: Deserialize<'de>"))]

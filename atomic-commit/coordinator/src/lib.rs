@@ -52,6 +52,10 @@ mod stored;
 ///
 /// In each [`TxnId`], the client identifies the log, the number is [`next_number`](Self::next_number), and
 /// the run identifies the call of [`open`](Self::open).
+///
+/// A name that begins with `0-` comes from a log that had no id, and recorded no beginnings. After its
+/// upgrade, such a log aborts the name that it would have used next, even if another log or a newer copy has
+/// used it. An abort that it has dropped in a checkpoint is [`Error::InDoubt`].
 pub struct Coordinator<R: Resource> {
     members: Vec<Member<R>>,
     store: Store<R::Output, R::Refusal>,
@@ -69,6 +73,9 @@ impl<R: Resource> Coordinator<R> {
     /// The log knows resources by name. Later calls may add resources, and must keep all earlier ones. A
     /// known resource that is down, or that disagrees with the log, does not prevent opening:
     /// [`recover`](Self::recover) reports it.
+    ///
+    /// The coordinator asks `has_committed` here and after an error, and only for a resource's latest commit.
+    /// After an upgrade or `accept_loss`, it has nothing to ask for until the next commit.
     ///
     /// # Errors
     /// The log cannot be opened, or a name is missing or repeated. Or a resource that is new to the log is
