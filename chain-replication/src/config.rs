@@ -31,6 +31,9 @@ pub struct Config {
     /// ([`Body::Hello`](crate::Body::Hello)). A replaced disk
     /// ([`Effects::disk`](synod_protocol::Effects::disk)) always waits for the welcome, and then joins as a
     /// new server. The setting may be turned on for a cluster that ran without it.
+    ///
+    /// The last server that had all updates is accepted with a new disk only if it is the only one, and this
+    /// setting shows that the lost disk was empty.
     pub rejoins: bool,
 }
 

@@ -118,6 +118,8 @@ pub trait Lattice: Clone + Default + Eq {
     ///
     /// If the two have the same updates by their IDs, but other data, an ID was used twice. This then returns
     /// the whole state, which [`receive`](Lattice::receive) refuses.
+    ///
+    /// The whole state is also returned if equal copies are written differently, as with a `HashSet`.
     fn delta_since(&self, version: &DocumentVersion) -> Self
     where
         Self: Serialize,

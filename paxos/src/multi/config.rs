@@ -32,6 +32,9 @@ pub struct Config {
     pub max_runs_in_flight: usize,
     /// A snapshot is taken when the slots executed after the last one outweigh it, and number at least this
     /// many or have 16 MiB.
+    ///
+    /// For a state above 1 MiB, a quarter of its weight is enough. A snapshot is also taken when new
+    /// acceptors begin to decide, so that the former ones are never needed again.
     pub snapshot_every: usize,
     /// The number of slots before a snapshot that stay in the log, for followers that lag a little. At most
     /// 4 MiB stay, or one value.
@@ -45,6 +48,8 @@ pub struct Config {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaseConfig {
     /// How long an acceptor refuses other proposers after it has granted a lease.
+    ///
+    /// The leader counts a grant in steps of 0.1 ms, and for at most 104 s.
     pub length: Duration,
     /// The maximum drift between two clocks over the length of a lease.
     pub drift: Duration,
