@@ -1,5 +1,6 @@
-//! Checks the Merkle proofs against the test vectors of transparency-dev/merkle. `merkle.md` says how to run
-//! it.
+//! Checks the Merkle proofs against the test vectors of transparency-dev/merkle. Clone that repository from
+//! GitHub, and run `cargo run -p synod-byzantine --example merkle_vectors -- ../merkle/testdata`. A hash of
+//! the wrong length counts as refused.
 use std::{error::Error, fs, path::Path, process::ExitCode};
 
 use base64::{Engine, engine::general_purpose::STANDARD};

@@ -14,6 +14,14 @@ use synod_rpc_policies::{
 use crate::{Semantics, server::Job};
 
 /// The settings of a cluster. `None` turns a policy off.
+///
+/// A gRPC service config (proposal A6) translates as follows. The waits always double, so `backoffMultiplier`
+/// has no setting.
+///
+/// - `maxAttempts: 4` is `attempts=4`.
+/// - `initialBackoff: 0.1s` and `maxBackoff: 1s` are `backoff=full` and `backoff_waits=100ms..1s`.
+/// - `retryThrottling` with `maxTokens: 10` and `tokenRatio: 0.1` is `budget=throttle`, `budget_ceiling=10`
+///   and `budget_per_mille=100`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
     /// The size of the cluster.

@@ -24,8 +24,11 @@ const ONE_PER_VIEW: &str = "One Batch Per View And Number";
 const SURVIVES: &str = "Commits Survive View Changes";
 const EQUAL_STATES: &str = "Equal Checkpoints";
 const VOTES_ONCE: &str = "No Correct Replica Votes Twice";
+/// A replica keeps nothing above its high water mark, and one view change of each replica.
 const BOUNDED: &str = "Memory Is Bounded";
+/// A replica accepts each request once in a view.
 const NO_COPIES: &str = "Stored Bytes Follow The Requests";
+/// What a replica stores is signed by the primary, or by a quorum of distinct replicas.
 const PROVEN: &str = "Every Record Has Its Proof";
 
 /// The names of the invariants. The first four are those of [`Facts`].

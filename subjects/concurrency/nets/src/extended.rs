@@ -7,6 +7,15 @@ use crate::{Analysis, Arc, Condition, GoesOn, Net, analysis, condition::Names};
 
 /// A net as a file describes it: with the rules that forbid firings, and with both the id and the name of
 /// each place.
+///
+/// - An inhibitor arc disables its transition while the place has at least the arc's weight in tokens, as in
+///   PIPE 4 and unlike PIPE 5. A file marks it with `type="inhibitor"`, `<type value="inhibitor"/>` or
+///   `<arctype>`.
+/// - A firing may not leave more tokens in a place than PIPE's `<capacity>`, where 0 is no limit.
+/// - PIPE's `<timed>` and `<priority>` give the priorities. Only the enabled immediate transitions with the
+///   highest priority fire, and timed ones fire if there is none. Vanishing markings are counted.
+///
+/// Invariants are those of the ordinary arcs. Such a net cannot be written to a file.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct ExtendedNet {
