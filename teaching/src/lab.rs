@@ -1,4 +1,4 @@
-//! The format of `teaching/courses/NAME/lab.toml`. `teaching/courses/README.md` explains each key.
+//! The format of `teaching/courses/NAME/lab.toml`. `teaching/courses/README.md` is the guide.
 //!
 //! A lab is a copy of an algorithm's code (the *reference*) without the bodies of the functions that the
 //! student writes. The rest is the *given* code, and the lab's *judge* checks the result.
@@ -43,10 +43,12 @@ pub struct Lab {
     /// Further `use` paths for the student's file.
     #[serde(default)]
     pub(crate) imports: Vec<String>,
-    /// Files from elsewhere that are copied into the judge, or into the solution of an open lab.
+    /// Files from elsewhere that are copied into the judge, or into the solution of an open lab. In the judge
+    /// they are modules, whose `mod` lines need `#[rustfmt::skip]`.
     #[serde(default)]
     pub(crate) borrows: Vec<String>,
-    /// The concrete type for each type parameter of the student's functions.
+    /// The concrete type for each type parameter and associated type of the student's functions, as in
+    /// `S = "Store"` and `"S::Command" = "Command"`.
     #[serde(default)]
     pub(crate) types: BTreeMap<String, String>,
     #[serde(default, rename = "write")]
@@ -74,6 +76,7 @@ pub(crate) struct Write {
     pub(crate) function: String,
     /// The type whose method it is, if its name alone is ambiguous.
     pub(crate) of: Option<String>,
+    /// Another name for it in the student's file.
     name: Option<String>,
     /// The name that replaces `self` in the student's file.
     pub(crate) receiver: Option<String>,
@@ -82,7 +85,8 @@ pub(crate) struct Write {
     /// Parameters that the student's function lacks, each with its value in the reference solution.
     #[serde(default)]
     pub(crate) fixed: BTreeMap<String, String>,
-    /// Given code around the call of the student's function, for which `YOURS` stands.
+    /// Given code around the call of the student's function, for which `YOURS` stands. It can note events for
+    /// the timeline, and the reference then leaves out its own `out.note(…);` statements.
     pub(crate) around: Option<String>,
 }
 
@@ -93,7 +97,7 @@ impl Write {
     }
 }
 
-/// A given function with another body than in the reference.
+/// A given function with another body than in the reference, and without its comment.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Replace {
@@ -112,7 +116,8 @@ pub(crate) struct Edit {
     pub(crate) by: String,
 }
 
-/// Bugs of a file in `FAMILY/mutants/` that the judge can turn on.
+/// Bugs of a file in `FAMILY/mutants/` that the judge can turn on with `plant(Some("BUG"))`. They may change
+/// only the bodies of functions.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Plant {
@@ -127,7 +132,7 @@ pub struct Part {
     /// The name of its function in `judge.rs`.
     pub name: String,
     pub points: u32,
-    /// What must hold, with its limits, for the handout.
+    /// What must hold, with its limits in virtual time or counts. Students read it without the other parts.
     pub holds: String,
     /// The earlier parts that must hold for this one to be checked. The first part is among them, unless the
     /// lab has `independent_parts`.

@@ -121,14 +121,20 @@ pub struct Outcome {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Figure {
+    /// In the course, the name begins with the number of the week.
     pub file: String,
+    /// The first step to draw.
     pub from: Option<usize>,
+    /// The last step to draw.
     pub to: Option<usize>,
+    /// An outcome, which is drawn as one more step.
     pub outcome: Option<usize>,
-    /// The names of the messages that are left out, or `heartbeats`.
+    /// The labels of the messages that are left out. `heartbeats` stands for acknowledgements and repetitions
+    /// that change nothing.
     #[serde(default)]
     pub without: Vec<String>,
     /// The labels of the arrows, by message name. Each label names fields, as in `term {term}`.
+    /// A client sends a `request`, and gets an `answer`.
     #[serde(default)]
     pub labels: BTreeMap<String, String>,
     /// The names of the nodes' rows that are drawn before and after, such as `log`.

@@ -1,4 +1,14 @@
-//! Fills the label of an arrow with the fields of its message. docs/lessons.md describes the syntax.
+//! Fills the label of an arrow with the fields of its message, which the debugger's inspector shows.
+//!
+//! - `{term}` and `{vote.ballot.round}` write a field. Each name is looked for at any depth, and the
+//!   outermost counts. A number picks an item of a list.
+//! - `{success?yes|no}` writes the first text, or the second if the field is false, 0, none, empty or absent.
+//! - `{chain?n{.}}` writes the text for each item of a list. Its fields are those of the item, and `.` is the
+//!   item itself.
+//! - `{key:key}` writes a key as `x`, and `{command:command}` a command as `x=1`.
+//! - `{clock:vector}` writes pairs of a node and a count as `(1, 0, 2)`.
+//! - `{at:ms}` writes microseconds as milliseconds, and `{digest:short}` the first four letters of a text.
+//! - `\n` begins a new line.
 use std::collections::{BTreeSet, VecDeque};
 
 use serde_json::Value as Json;
