@@ -76,6 +76,14 @@ pub struct HandleChannels {
 ///
 /// Closures run in the caller's task, and see only committed commands. Each method is safe to cancel, as in
 /// `tokio::select!`.
+///
+/// Another thread keeps a second copy of the state, which a slow closure makes it clone. If that thread falls
+/// behind, commands queue for it without a limit, and changes of leadership wait behind them. On a follower,
+/// a wait can take one `heartbeat_interval` longer. Traces show a `read` as a call of some command of `draw`,
+/// which is not executed. A chain with eventual reads confirms no `read`.
+///
+/// The term of Multi-Paxos is 1,000 times the ballot's round plus the node's id, and that of a chain is its
+/// epoch. A leader of Raft or Multi-Paxos is deposed when it misses its quorum.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct ReplicaHandle<M> {

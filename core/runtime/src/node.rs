@@ -7,6 +7,11 @@
 //!                      │     Machine       └── frames ──┐
 //!                      └──────── synced ◀──── disk ◀────┘                 another thread: write, sync
 //! ```
+//!
+//! Each queue has a bound, which it may pass by one item: 64 MiB each for long requests, for records that
+//! wait for an fsync, for outputs and for messages from a peer, 32 MiB for messages to a peer, and 128 MiB
+//! for unread responses. An algorithm without Raft's `max_uncommitted_bytes` holds at most 16 MiB of
+//! unanswered calls, and 4,096 of them, or 1,024 in a chain.
 use std::{
     hash::{BuildHasher, RandomState},
     path::PathBuf,

@@ -4,6 +4,11 @@
 //! After the faults, the whole cluster is killed at once and started again, so that only its disks can have
 //! kept anything. Then every node must be back, calls must be answered, and every put of the *witness* must
 //! be there: that client puts each of its keys once, so no later write can hide a loss.
+//!
+//! The nodes have log segments of 64 KiB, so they take and send snapshots constantly. Replicas that must
+//! converge get a minute for it. A Byzantine twin talks to a third of the other nodes that may lie, and no
+//! fault kills it. It rules out `--record`, and the faults of `changes`, `mistakes` and `machine`. With Raft,
+//! the mistake `old-disk` includes a partition, which `--record` leaves out.
 use std::{
     collections::BTreeMap,
     ops::Range,

@@ -3,6 +3,9 @@
 //! An [`Exporter`] blocks on a tokio runtime of its own, so call it outside of async code. An export loses no
 //! span silently: it counts the spans that the collector rejects, and an error says how many spans arrived
 //! before it.
+//!
+//! A request stays below 1 MiB, so a span may lose events or links. Retries last up to 30 s, or three seconds
+//! if the endpoint has never answered.
 use std::time::{Duration, Instant, SystemTime};
 
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTracePartialSuccess;

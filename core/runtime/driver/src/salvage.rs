@@ -1,6 +1,9 @@
 //! Turns the log of one node into the first records of the nodes of a new cluster, for `synod admin restore`.
 //!
 //! The log is replayed, and only the clients' data is kept.
+//!
+//! A restore applies all entries of Raft's log, and all updates of a chain's server. For Multi-Paxos it
+//! applies the chosen slots, and then the votes up to the first hole or the first higher ballot.
 use serde_json::Value as Json;
 use synod_protocol::{Data, Node, NodeId};
 use synod_runtime_log::{Replay, codec, frame};

@@ -47,7 +47,15 @@ pub enum CommandError {
 }
 
 /// Calls a cluster of the algorithm `A`. Clones share their connections, and any number of tasks may call at
-/// once.
+/// once. Beyond 256 open calls, further ones spend their timeout waiting.
+///
+/// The replicas keep a write's output for a retry until this client has received it and makes another write
+/// through the same node, or until that node has given out 1,024 other sessions. Unless the machine reports
+/// its `size`, an output also expires after one to two hours (Raft's `session_timeout`), on a node that has
+/// run that long.
+///
+/// A command must survive `serde_json`. `Some(None)` does so only with a `deserialize_with`. An infinite
+/// float does not, nor does a map with numbers as keys in a flattened, untagged or internally tagged type.
 #[non_exhaustive]
 pub struct TypedClient<A> {
     shared: Arc<Shared>,

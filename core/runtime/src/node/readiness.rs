@@ -4,6 +4,12 @@
 //! The algorithm's [`Report`] lists what the node needs.
 //! A follower's own state does not say how far behind it is. So each node reports a [`Standing`] to its
 //! peers.
+//!
+//! A node of a chain must reach the head, the tail, the master and `least` servers of the latest chain, and a
+//! server must be in that chain. PBFT, Paxos, ABD, Dynamo and Bracha need their largest quorum, and a replica
+//! of PBFT must not be changing views. A node of MapReduce must reach the coordinator and a worker, one of
+//! Chord must be in the ring, and a spare of Raft must be a member. Readiness does not mean that the nodes of
+//! a particular key are up.
 use std::{
     collections::HashMap,
     mem,

@@ -1,5 +1,8 @@
 //! A [`SignalSender`] sends one signal of a real node, spans or metrics, to the collector. It retries as OTLP
 //! specifies, and logs what the collector refuses.
+//!
+//! A batch is retried up to six times, and is dropped if its waits would exceed 30 s. A retry after a lost
+//! answer may duplicate spans. A node that shuts down sends its queue for at most a second.
 use std::{
     collections::HashMap,
     sync::{

@@ -1,5 +1,9 @@
 //! OpenTelemetry's variables for a real node, other than those that name the collector
 //! (`live/environment.rs`).
+//!
+//! Nodes depart from the specifications in these points. Peers follow the sampling decision of the first node
+//! of a trace. A call's span is named by its request, and not by its method. `baggage` without a
+//! `traceparent` is dropped. The limits of queues, attributes, events and links are fixed.
 use std::time::Duration;
 
 use crate::variables::Variables;

@@ -1,5 +1,12 @@
 //! The lock service of docs/service.md. Its locks expire by a time that the leader proposes, and it survives
 //! `kill -9` of each node.
+//!
+//! To renew a lease, clear its end and give it a new serial number, so that only a later tick sets the end
+//! again. Holders cannot renew during an election, so restart each lease at the first tick of a new term.
+//!
+//! Each release wakes all waiters, so the commands grow with the square of their number, and the order is
+//! unfair. For many waiters, keep a queue in the state. After an unknown outcome, a lock may be held until it
+//! expires, unless `Acquire` names its owner and a repeat returns the same token.
 use std::{env, error::Error, time::UNIX_EPOCH};
 
 use synod::{
