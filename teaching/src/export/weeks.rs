@@ -4,7 +4,7 @@ use crate::{Checkout, Error, Lab, Result, checkout::Files, plan::Week};
 const FOLDER: &str = "docs/course";
 
 /// This page describes the library of the open labs.
-pub(super) const GUIDE: &str = "docs/stepped-mode.md";
+pub(super) const GUIDE: &str = "docs/any-language.md";
 
 /// Returns all chapters, since they build on each other, with their figures and scenarios.
 pub(super) fn chapters(checkout: &Checkout, labs: &[Lab], book: Option<&str>) -> Result<Files> {

@@ -68,7 +68,7 @@ The `mistakes` are operator errors, which must be refused or do no harm:
   added-nodes    a majority of new nodes is added to the config file
   other-cluster  a client calls with the config of another cluster
 
-The faults of a `machine` hit one node, which must notice them or go on (docs/torture.md):
+The faults of a `machine` hit one node, which must notice them or go on (docs/cluster.md):
   hung-disk      its fsync hangs
   full-disk      its fsync finds the disk full
   full-stderr    its log is not read

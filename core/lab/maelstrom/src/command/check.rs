@@ -27,7 +27,7 @@ Examples:
   synod maelstrom check -w unique-ids --bin ./ids.py --node-count 2 \\
     --requests 3 --crashes 1
 
-docs/stepped-mode.md says what a program must do to be checked.
+docs/any-language.md says what a program must do to be checked.
 
 Exit codes: 0 valid within the budget, 1 invalid, 2 unknown or not checkable, 254 usage error, 255 a node \
 or the machine failed.";
