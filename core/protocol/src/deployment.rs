@@ -79,14 +79,14 @@ impl<N: Node> Deployment<N> {
     }
 
     /// Names the settings that stored data depends on, separated by spaces. A node refuses to start if one
-    /// has changed.
+    /// has changed. `members`, `servers`, `master`, `coordinator`, `group_sizes`, `shards` and `joined` are
+    /// always fixed.
     pub fn fixed(mut self, names: &'static str) -> Self {
         self.settings.fixed = names;
         self
     }
 
-    /// Names the settings that may change at a restart. A change of a setting that is neither fixed nor free
-    /// gets a warning.
+    /// Names the settings that may change at a restart. A node refuses to start if any other has changed.
     pub fn free(mut self, names: &'static str) -> Self {
         self.settings.free = names;
         self
@@ -153,7 +153,8 @@ impl<N: Node> Deployment<N> {
         if is_empty { default } else { self }
     }
 
-    /// Describes a running node. The runtime calls this about ten times a second.
+    /// Describes a running node. The runtime calls this about ten times a second. Without a report, a node is
+    /// treated like Raft if its view has a field `leader`, and is otherwise always ready.
     pub fn report(mut self, report: fn(&N, &N::Config) -> Report) -> Self {
         self.report = Some(report);
         self

@@ -23,6 +23,14 @@ use crate::{Input, Node, NodeId, Step, Violation};
 /// }
 /// ```
 ///
+/// An invariant must allow for crashes, because a node loses the writes that were not synced. So either
+/// forget a node's past at `StepKind::Crashed`, or compare the node only with what it has sent and with the
+/// other nodes. Check a node at `Handled` and `Booted`: at `Chose`, an observer may already see its next
+/// state.
+///
+/// In a model check, an observer is slower than a stateless invariant, and turns the reductions off. It sees
+/// only one path to each state, so engines may differ in what it finds.
+///
 /// Through `not_checked`, an observer can also report that convergence or the guarantee to clients was not
 /// checked, as the lab's `Exemption` does. An observer that wraps others must forward that method. In a model
 /// check, an invariant counts as not checked if it stops on any path, or starts on none. A scope's `Watch`

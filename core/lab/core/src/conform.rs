@@ -116,7 +116,12 @@ pub trait Conforms: Simulated {
     ///
     /// An action is an object with the spec action's name in `action`, and its arguments. The optional `m` is
     /// the handled message, as it appears in the spec's `msgs`. The caller adds `node` and `post`, and
-    /// reports a boot as `Restart` before these actions.
+    /// reports a boot as `Restart` before these actions. Arrays become sequences, objects become records,
+    /// and `{"$set": […]}` becomes a set. TLA+ has no null.
+    ///
+    /// A step that changes `post` without an action is reported as `Look`. A lost disk is reported as `Wipe`,
+    /// with `node` and without `post`, while the node is down. The trace spec must then reset the node's
+    /// durable variables.
     ///
     /// An action owns the first record from its index on, unless an output or another action comes first. A
     /// crash that loses this record undoes the action. Other records need no action, so a spec may cover only
