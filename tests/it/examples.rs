@@ -23,12 +23,14 @@ fn every_block_of_rust_is_checked() {
         "1. So:\n\n   ~~~Rust\n   fn a() {}\n   ~~~\n",
         "```rust\n// A comment.\nfn a() {}\n```\n",
         "<!-- quotes README.md -->\n```rust\nfn a() {}\n```\n",
+        "<!-- writes src/lib.rs -->\n```rust\nfn a() {}\n```\n",
         "<!-- generated: listing raft/src/lib.rs a -->\n```rust\nfn a() {}\n```\n",
     ] {
         fails(checks_its_rust, "docs/a.md", wrong);
     }
     fails(checks_its_rust, "raft/README.md", "```rust,ignore\nfn a() {}\n```\n");
     fails(checks_its_rust, "cli/README.md", "```rust\nfn a() {}\n```\n");
+    fails(checks_its_rust, "docs/tutorial.md", "```rust\nfn a() {}\n```\n");
     fails(checks_its_rust, FRAGMENTS[0].0, "```rust\nfn a() {}\n```\n");
     passes(checks_its_rust, "raft/README.md", "```rust,no_run\nfn a() {}\n```\n");
     passes(checks_its_rust, "docs/a.md", "```rust\n// raft/src/lib.rs\n#![no_std]\n```\n");
@@ -54,7 +56,10 @@ fn checks_its_rust(file: &File) -> Option<String> {
             && block.line_above.starts_with("<!-- generated: listing ");
         let is_fragment =
             FRAGMENTS.iter().any(|(page, start)| *page == file.path && block.code.starts_with(start));
-        if !(is_doctest || is_quotation || is_listing || is_fragment) {
+        // `cli/tests/it/tutorial.rs` builds a project from these blocks.
+        let is_step = file.path == "docs/tutorial.md"
+            && ["<!-- writes ", "<!-- appends to "].iter().any(|it| block.line_above.starts_with(it));
+        if !(is_doctest || is_quotation || is_listing || is_fragment || is_step) {
             return Some(format!(
                 "line {}: nothing checks this Rust; see xtask/README.md#rust-in-the-pages",
                 block.line

@@ -68,6 +68,8 @@ mod windows;
 mod nodes;
 #[cfg(all(feature = "algorithms", feature = "spec", feature = "nodes", unix))]
 mod readme;
+#[cfg(all(feature = "algorithms", unix))]
+mod tutorial;
 #[cfg(all(feature = "algorithms", feature = "spec", unix))]
 mod crate_pages;
 

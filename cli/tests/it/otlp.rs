@@ -15,7 +15,7 @@ use crate::{SHORT, exits, folder, has, json_of, prints, program, read_file, stde
 
 /// Returns a collector that is not ready for the first request, and rejects three spans of the second as too
 /// old.
-fn collector() -> (SocketAddr, Receiver<(String, Vec<u8>)>) {
+pub(crate) fn collector() -> (SocketAddr, Receiver<(String, Vec<u8>)>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("it is bound");
     let (sender, receiver) = channel();
@@ -55,7 +55,7 @@ fn answer(mut stream: TcpStream, nth: usize) {
     stream.write_all(&[head.as_bytes(), body].concat()).expect("it listens");
 }
 
-fn contains(body: &[u8], text: &str) -> bool {
+pub(crate) fn contains(body: &[u8], text: &str) -> bool {
     body.windows(text.len()).any(|window| window == text.as_bytes())
 }
 

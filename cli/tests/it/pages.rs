@@ -18,6 +18,8 @@ fn the_first_pages_show_what_their_commands_print() {
     let summary = read("docs/SUMMARY.md");
     let start = summary.split("\n# ").find(|part| part.starts_with("Start\n")).expect("a part Start");
     let chapters = start.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+    // The tutorial builds a project, and has a test of its own.
+    let chapters = chapters.filter(|page| *page != "tutorial.md");
     let pages: Vec<_> = chapters.chain(["measure.md"]).map(|page| format!("docs/{page}")).collect();
     assert!(pages.len() > 2, "there is nothing to run");
     let mistakes = |page: &str| mistakes(&folder("page"), page);
