@@ -5,7 +5,7 @@ use std::{fs, path::Path, time::Duration};
 use synod_tests_child::{Child, Program};
 
 use crate::{
-    fails, folder, has, own,
+    fails, folder, has, has_all, own,
     pages::{compare, examples, mistakes, read, run},
     program,
 };
@@ -15,17 +15,30 @@ const LAB: &str = "Do a course lab";
 const CLUSTER: &str = "Run a real cluster";
 
 #[test]
-fn the_model_checks_print_what_is_shown_and_commit_an_entry() {
+fn the_model_checks_print_what_is_shown_and_have_a_crash_and_a_client() {
     let mut rest = read("README.md");
     for heading in [FAULT_INJECTION, LAB, CLUSTER] {
         rest = rest.replace(&section(heading), "");
     }
+    // The spec has no action that never fired, or a line about it would stand before this note.
+    let last = "(CHECK_DEADLOCK is off)\n";
+    has(&rest, last);
+    rest = rest.replace(last, &format!("{last}note: deadlocks …\n"));
     // The three removed sections have their own tests below.
     let mistakes = mistakes(&folder("readme"), &rest);
     assert!(mistakes.is_empty(), "\n{}", mistakes.join("\n\n"));
     let line = |start| rest.lines().find(|line| line.trim().starts_with(start)).expect(start);
-    has(line("sometimes"), "a command is committed");
-    assert!(!line("never fired").contains('…') && !line("never fired").contains("Commit"));
+    has_all(line("bounds"), &["crashes=1", "1 client"]);
+    has_all(line("sometimes"), &["a node crashed", "a command is committed", "a call returned"]);
+}
+
+#[test]
+fn the_first_diagram_is_that_of_a_mutant_of_raft() {
+    let section = section(FAULT_INJECTION);
+    let diagram = section.split("```").nth(1).expect("the section has a block");
+    has(&read("docs/bug-stories.md"), diagram);
+    let (_, violation) = diagram.trim_end().rsplit_once(": Election Safety").expect("it names its violation");
+    has(&read("tests/it/stories/raft_vote_not_persisted.rs"), violation);
 }
 
 #[test]

@@ -216,7 +216,8 @@ impl<A: Simulated> ModelCheck<A> {
     ///
     /// # Errors
     /// A property is violated, and the error has the shrunk counterexample. Or the check is inconclusive,
-    /// and the error says why.
+    /// and the error says why. If the checker reached no verdict on a history, use fewer calls, or let your
+    /// own checker return `Kept` for a history that is allowed.
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
         let calling_test = Test::this();
