@@ -69,6 +69,9 @@ def use_the_search(browser: Browser) -> None:
     search(browser, "becomes the leader")
     require("becomes the leader of term 3" in text(browser, "#caption"), "the search does not find the next caption")
     require(text(browser, "#found") == "", "the message of the search before stays")
+    for words in ("receiver down", "writes to its disk", "cancels Election", "leader · term 4", "last_log_index"):
+        search(browser, words)
+        require("no step" not in text(browser, "#found"), f"the search denies {words!r}, which the page shows")
     search(browser, "current term 5")
     require("current term5 (was" in text(browser, "#details"), "the search does not find a change of state")
 

@@ -77,7 +77,7 @@ impl Site {
                 pages.push((page, synod_cli_encoding::read(file).unwrap_or_default()));
             }
         }
-        self.page("search", "./", "Search", &search::results(&words, &pages))
+        self.page_with_query("search", "./", "Search", &search::results(&words, &pages), &words)
     }
 
     fn listed_pages(&self) -> Vec<Listed> {
@@ -156,6 +156,11 @@ impl Site {
     }
 
     fn page(&self, path: &str, top: &str, title: &str, main: &str) -> Answer {
+        self.page_with_query(path, top, title, main, "")
+    }
+
+    /// The box for a search has the text `query`.
+    fn page_with_query(&self, path: &str, top: &str, title: &str, main: &str, query: &str) -> Answer {
         let pages = self.listed_pages();
         let here = pages.iter().position(|page| page.path == path);
         let neighbour = |place: Option<usize>, relation: &str, label: &str| {
@@ -174,6 +179,7 @@ impl Site {
             title = escaped(title),
             style = include_str!("site/page.css"),
             top = top,
+            query = escaped(query),
             main = main,
             neighbours = previous.into_iter().chain(next).collect::<String>(),
             contents = table_of_contents(&pages, path, top),

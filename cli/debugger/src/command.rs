@@ -73,7 +73,11 @@ impl<'a> Command<'a> {
             ["fire", it, _, ..] => Command::Fire(node(it)?, after(2)),
             ["clients", how @ ("on" | "off")] => Command::Clients(how == "on"),
             ["act", ..] => Command::Act(after(1)),
-            _ => return Err(format!("“{text}” is not a command; the manual of the debugger lists them")),
+            _ => {
+                return Err(format!(
+                    "“{text}” is not a command, or lacks a part; the manual of the debugger lists them"
+                ));
+            }
         })
     }
 }

@@ -154,8 +154,8 @@ fn what_cannot_happen_changes_nothing() {
         errors.push(format!("{command}: {}", refusal(&mut session, command)));
     }
     assert_snapshot!(errors.join("\n"), @r#"
-    explode n1: “explode n1” is not a command; the manual of the debugger lists them
-    cut n1 n1: “cut n1 n1” is not a command; the manual of the debugger lists them
+    explode n1: “explode n1” is not a command, or lacks a part; the manual of the debugger lists them
+    cut n1 n1: “cut n1 n1” is not a command, or lacks a part; the manual of the debugger lists them
     until soon: “soon” is not a whole number
     crash n17: there is no node “n17”; the nodes are n1 to n3
     boot n1: this cannot happen now

@@ -13,7 +13,7 @@ import { showDetails, showTranscript, showVerdict } from './panel.js';
 import { Picture } from './picture.js';
 import { Rows } from './rows.js';
 import { Scale } from './scale.js';
-import { Search } from './search.js';
+import { Search, searchable } from './search.js';
 import { caveat, events, headline, plural, sentence, spaced } from './words.js';
 
 const $ = (id) => document.getElementById(id);
@@ -47,6 +47,9 @@ function draw() {
     // The strip comes first, because the picture takes the rest of the window.
     drawOverview($('overview'), film, scale, colors, chosen);
     picture.draw(colors, chosen);
+    // The details stay below the caption while the page scrolls. If they are too long for that, their end stays in sight.
+    const below = $('controls').offsetHeight + $('caption').offsetHeight;
+    $('details').style.top = `${Math.min(below, innerHeight - $('details').offsetHeight)}px`;
   });
 }
 
@@ -70,6 +73,7 @@ function go(step, isLinked = false) {
   scale.follow(chosen.step);
   if (!isLinked) keepAddress();
   show();
+  if (!isLinked) picture.scrollTo(steps.lane[chosen.step]);
 }
 
 // The address leads to the chosen step, without an entry in the history for each key.
@@ -134,7 +138,7 @@ function play() {
 }
 
 function find(by) {
-  const wanted = $('find').value.trim().replace(/\s+/g, ' ').toLowerCase();
+  const wanted = searchable($('find').value);
   if (!wanted || !steps.count) return;
 
   const second = film.timeless ? null : /^(\d+(\.\d+)?) ?s$/.exec(wanted)?.[1];
@@ -155,7 +159,8 @@ function findWords(wanted, by) {
     if (rank < 0 || rank >= count) $('found').textContent = `the search went on from the ${by > 0 ? 'start' : 'end'}`;
     return;
   }
-  $('found').textContent = 'no step has these words';
+  if (/^\d+$/.test(wanted)) goToNumber(Number(wanted));
+  else $('found').textContent = 'no step has these words';
 }
 
 // What one sees at a time is what the last step before it left.
@@ -336,7 +341,7 @@ function listenToPage() {
 }
 
 function introduce() {
-  const size = film.spec ? plural(telling.length, 'state') : `${plural(film.node_count ?? film.nodes, 'node')}, ${plural(film.of, 'step')}`;
+  const size = film.spec ? plural(telling.length, 'state') : `${plural(film.node_count ?? film.nodes, 'node')}, ${plural(Math.max(film.of, steps.number.at(-1) + 1 || 0), 'step')}`;
   // What the model checker found has no times and no seed.
   const hasSeed = !film.spec && !(film.timeless && film.seed === 0);
   document.title = $('title').textContent = `${film.algorithm}${hasSeed ? `, seed ${film.seed}` : ''}: ${size}`;

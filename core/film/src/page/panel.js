@@ -1,6 +1,6 @@
 // Beside the picture: what the chosen step or message is about, and the transcript around it. Everything is set as text.
 import { DELIVERY, KIND, concerns, lastOf, lowerBound, viewAt } from './data.js';
-import { DELIVERIES, answer, brief, byName, clock, did, event, headline, inFull, judged, lane, plural, request, sentence, span, spaced } from './words.js';
+import { DELIVERIES, answer, brief, byName, clock, did, event, fieldName, headline, inFull, judged, lane, plural, request, sentence, span, spaced } from './words.js';
 
 // The transcript has this many lines on each side of the chosen step.
 const LINES = 8;
@@ -36,16 +36,16 @@ function grown(now, before) {
 }
 
 // Fields and values; those that changed say what they were.
-function table(caption, value, before) {
+function table(film, caption, value, before) {
   const rows = isRecord(value) ? Object.entries(value) : [['', value]];
   const made = make('table', null, make('caption', caption));
   for (const [name, inner] of rows) {
-    const now = inFull(inner), was = isRecord(before) ? inFull(before[name]) : null;
-    const row = make('tr', null, Object.assign(make('th', spaced(name)), { scope: 'row' }), make('td', now));
+    const now = inFull(film, inner), was = isRecord(before) ? inFull(film, before[name]) : null;
+    const row = make('tr', null, Object.assign(make('th', fieldName(film, name)), { scope: 'row' }), make('td', now));
     if (was !== null && was !== now) {
       row.className = 'changed';
       const added = grown(inner, before[name]);
-      if (added) row.lastChild.textContent = inFull(added);
+      if (added) row.lastChild.textContent = inFull(film, added);
       row.lastChild.append(make('span', added ? ` (new, beside ${before[name].length} others)` : ` (was ${was})`));
     }
     made.append(row);
@@ -78,7 +78,7 @@ function aboutPacket(film, packet, choose) {
   parts.push(Object.assign(make('p', `${DELIVERIES[delivery]}${took}.${twin}`), { className: isThere ? '' : 'bad' }));
   if (cause >= 0) parts.push(make('p', 'Sent because: ', stepLink(film, cause, headline(film, cause))));
   else if (sent >= 0) parts.push(make('p', 'Left in ', stepLink(film, sent, `step ${steps.number[sent]}`)));
-  if (packets.value[packet] >= 0) parts.push(table('What it says', fields(values[packets.value[packet]])));
+  if (packets.value[packet] >= 0) parts.push(table(film, 'What it says', fields(values[packets.value[packet]])));
   if (end >= 0 && isThere) {
     parts.push(make('h3', 'Outcome'), make('p', null, stepLink(film, end, sentence(film, end))));
     const next = film.outputs(end);
@@ -87,17 +87,26 @@ function aboutPacket(film, packet, choose) {
   return parts;
 }
 
-export function noted(value) {
+function noted(value) {
   const [name, inner] = event(value);
   return inner === null ? spaced(name) : `${spaced(name)}: ${brief(inner, 300)}`;
 }
 
-// Notes and records first, then messages of one name together, and the timers in one line.
+// Returns a line for each note and each record of a step, and one for its timers.
+export function effectsInWords(film, step) {
+  const lines = [], timers = [];
+  for (const [what, value] of did(film, step)) {
+    if (what === 'notes') lines.push(noted(value));
+    if (what === 'writes') lines.push(`writes to its disk: ${brief(value, 300)}`);
+    if (what === 'sets' || what === 'cancels') timers.push(`${what} ${brief(value)}`);
+  }
+  return timers.length ? [...lines, `timers: ${timers.join(', ')}`] : lines;
+}
+
+// Messages of one name stand together.
 function whatItDid(film, step, choose) {
-  const acts = did(film, step).filter(([what]) => what !== 'loses'), timers = acts.filter(([what]) => what === 'sets' || what === 'cancels');
-  const lines = acts.filter((act) => !timers.includes(act)).map(([what, value]) => make('li', what === 'notes' ? noted(value) : `writes to its disk: ${brief(value, 300)}`));
+  const lines = effectsInWords(film, step).map((line) => make('li', line));
   for (const [name, all] of byName(film, film.outputs(step))) lines.push(make('li', `sends ${name}: `, ...all.map((packet) => packetButton(film, packet, choose))));
-  if (timers.length) lines.push(make('li', `timers: ${timers.map(([what, value]) => `${what} ${brief(value)}`).join(', ')}`));
   return lines;
 }
 
@@ -135,14 +144,14 @@ function aboutStep(film, step, choose) {
   } else if (who >= 0 && who < film.nodes) {
     const now = viewAt(film, who, step), before = viewAt(film, who, step - 1);
     const value = (view) => (view < 0 ? null : values[views[view][0]]);
-    if (now >= 0) parts.push(table(`State of ${lane(film, who)} after this step`, value(now), value(before)));
+    if (now >= 0) parts.push(table(film, `State of ${lane(film, who)} after this step`, value(now), value(before)));
     else parts.push(make('p', `${lane(film, who)} is down.`));
   }
   if (who >= film.nodes) parts.push(...aboutCall(film, step));
   if (steps.actions[step] >= 0) parts.push(make('h3', 'In the spec'), make('p', values[steps.actions[step]].join(', then ')));
   const acts = whatItDid(film, step, choose);
   if (acts.length) parts.push(make('h3', `What ${lane(film, who)} did`), make('ul', null, ...acts));
-  if (kind === KIND.message && packets.value[packet] >= 0) parts.push(table('What the message says', fields(values[packets.value[packet]])));
+  if (kind === KIND.message && packets.value[packet] >= 0) parts.push(table(film, 'What the message says', fields(values[packets.value[packet]])));
   return parts;
 }
 
@@ -153,7 +162,7 @@ function wholeState(film, step) {
   const rank = (of) => (of === who ? 0 : concerns(film, step, of) ? 1 : 2);
   const lanes = [...film.lanes.keys()].sort((a, b) => rank(a) - rank(b) || a - b);
   const title = (of) => `${of === film.lanes.length - 1 ? 'Shared state' : `State of ${lane(film, of)}`}${rank(of) < 2 ? '' : ', unchanged'}`;
-  return lanes.map((of) => table(title(of), value(of, last), value(of, step - 1))).filter((it) => it.rows.length);
+  return lanes.map((of) => table(film, title(of), value(of, last), value(of, step - 1))).filter((it) => it.rows.length);
 }
 
 // Replaces the children of an element. If one of them had the keyboard's focus, `heir()` gets it.

@@ -2,7 +2,7 @@
 import { DELIVERY, KIND, LOOK, RANK, isTelling, lookOf, lowerBound } from './data.js';
 import { Labels, arrow, cross, distance, hatch, prepare, write } from './marks.js';
 import { drawSnapshots } from './snapshots.js';
-import { answer, caption, clock, events, lostRecords, plural, request } from './words.js';
+import { FATES, answer, caption, clock, events, lostRecords, plural, request, roleInWords } from './words.js';
 
 const MARGIN = 74, AXIS = 22, FAULT = 17, FAULT_ROWS = 3, BAND = 18, CLIENT = 26, MOST_CLIENTS = 16;
 // A picture of less than this width is on a phone.
@@ -49,9 +49,9 @@ export class Picture {
   layout() {
     const { nodes, clients } = this.film;
     this.top = AXIS + FAULT * (this.rows.reduce((most, row) => Math.max(most, row + 1), 0)) + 4;
-    // The lanes share the first screen, and a phone keeps a part of it for the selected step. Where that is too low, the page scrolls.
+    // The lanes share the first screen, with the selected step if that stands below them. Where it is too low, the page scrolls.
     const isNarrow = this.canvas.clientWidth < NARROW, { lecture } = this.film;
-    const height = innerHeight - this.canvas.getBoundingClientRect().top - scrollY - this.top - (isNarrow ? 140 : 24);
+    const height = innerHeight - this.canvas.getBoundingClientRect().top - scrollY - this.top - (isNarrow || lecture ? 150 : 24);
     const least = nodes > 8 ? 30 : isNarrow ? 44 : 52;
     // A lecture leaves clients out instead.
     this.clients = Math.min(MOST_CLIENTS, clients.count, lecture ? Math.max(4, Math.floor((height - nodes * least) / CLIENT)) : Infinity);
@@ -98,6 +98,14 @@ export class Picture {
     pen.restore();
     this.drawNames(chosen);
     this.canvas.setAttribute('aria-label', this.describe());
+  }
+
+  // A picture with many lanes is higher than the window. If the reader is looking at it, the page scrolls to this lane.
+  scrollTo(lane) {
+    const { top, bottom, height } = this.canvas.getBoundingClientRect();
+    if (height < innerHeight * 0.8 || bottom < innerHeight / 2 || !this.isShown(lane)) return;
+    const y = top + this.y(lane);
+    if (y < innerHeight * 0.2 || y > innerHeight - BAND) scrollBy(0, y - innerHeight / 2);
   }
 
   // For those who do not see it.
@@ -197,7 +205,6 @@ export class Picture {
   drawLife(life, x, y, width, film) {
     const { pen, colors } = this;
     const shades = colors.shades(film.epochs.get(life.epoch) ?? 0);
-    const role = film.names[life.role] ?? '', epoch = film.names[life.epoch] ?? '';
     const isLeading = life.rank === RANK.leads, isTrying = life.rank === RANK.tries;
     pen.fillStyle = isLeading ? shades.strong : shades.soft;
     pen.fillRect(x, y, width, BAND);
@@ -205,7 +212,7 @@ export class Picture {
     pen.fillStyle = shades.strong;
     pen.fillRect(x, y, 2, BAND);
     if (life.rank === RANK.waits) this.frame(x, y, width);
-    const text = [role.replaceAll('_', ' '), epoch].filter(Boolean).join(' · ');
+    const text = roleInWords(film, life.role, life.epoch);
     if (!text || width < 24) return;
     pen.save();
     pen.beginPath();
@@ -270,6 +277,7 @@ export class Picture {
     pen.clip();
     pen.fillStyle = colors.ink;
     pen.fillText(`${asked} ${answer}`.trim(), x, y);
+    this.labels.keepFree(x, y - 7, Math.min(width, pen.measureText(`${asked} ${answer}`).width), 14);
     pen.restore();
   }
 
@@ -315,7 +323,6 @@ export class Picture {
 
   nameArrows(labels, arrows, chosen) {
     const { packets, names } = this.film;
-    const words = { [DELIVERY.lost]: 'lost', [DELIVERY.cutOff]: 'cut off', [DELIVERY.down]: 'receiver down', [DELIVERY.late]: 'late', [DELIVERY.underway]: 'in flight' };
     const rank = ({ packet, isNear }) => (packet === chosen.packet ? 0 : isNear ? 1 : packets.delivery[packet] !== DELIVERY.arrived ? 2 : 3);
     const sorted = arrows.length > 400 ? arrows.filter((it) => rank(it) < 3) : [...arrows].sort((a, b) => rank(a) - rank(b));
     for (const it of sorted.slice(0, 250)) {
@@ -323,7 +330,7 @@ export class Picture {
       const [x1, y1, x2, y2] = it.line, delivery = packets.delivery[it.packet];
       // An arrow that stops short does not show whom it was for.
       const to = [DELIVERY.lost, DELIVERY.cutOff].includes(delivery) ? ` to ${this.film.lanes[packets.to[it.packet]]}` : '';
-      const text = [names[packets.name[it.packet]] + to, words[delivery], packets.twinOf[it.packet] >= 0 ? 'duplicate' : '', it.isKept ? 'in flight' : ''].filter(Boolean).join(', ');
+      const text = [names[packets.name[it.packet]] + to, FATES[delivery], packets.twinOf[it.packet] >= 0 ? 'duplicate' : '', it.isKept ? 'in flight' : ''].filter(Boolean).join(', ');
       const at = (part) => [x1 + (x2 - x1) * part + 5, y1 + (y2 - y1) * part];
       const usual = it.isKept ? this.colors.kept : it.look === LOOK.marker ? this.colors.snapshot : this.colors.quiet;
       labels.put(text, [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8].map(at), [DELIVERY.lost, DELIVERY.cutOff, DELIVERY.down].includes(delivery) ? this.colors.bad : usual);

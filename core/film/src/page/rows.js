@@ -1,6 +1,7 @@
 // What each node holds at the chosen step: a line for each node, with its rows of cells. Everything is set as text.
 import { lowerBound, viewAt } from './data.js';
 import { make, stepLink } from './panel.js';
+import { roleInWords } from './words.js';
 
 // By the numbers of `Status` in `core/film/src/rows.rs`: the class of a cell, and its words.
 const STATUSES = [['held', ''], ['pending', 'not yet committed'], ['committed', 'committed'], ['aborted', 'aborted']];
@@ -85,7 +86,7 @@ export class Rows {
     const { film } = this;
     const view = viewAt(film, lane, step), [, role, epoch] = film.views[view] ?? [];
     const side = film.faults.findLast((it) => it.start <= step && (step < it.end || it.isOpen) && it.sides.has(lane))?.sides.get(lane);
-    const who = view < 0 ? 'down' : [film.names[role]?.replaceAll('_', ' '), film.names[epoch]].filter(Boolean).join(' · ');
+    const who = view < 0 ? 'down' : roleInWords(film, role, epoch);
     const name = make('button', null, make('b', film.lanes[lane]), ' ', part('bad', side ?? ''), make('small', who));
     Object.assign(name, { className: 'who', ariaExpanded: unfoldedLanes.has(lane) });
 

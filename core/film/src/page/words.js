@@ -2,8 +2,8 @@
 import { DELIVERY, KIND } from './data.js';
 
 const SHORT = 90;
-// A list has this many items in a brief text. A table has room for more, and for a longer text.
-const FEW_ITEMS = 9, MANY_ITEMS = 100, LONG = 2000;
+// A table has room for a longer text, and for this many items of a list.
+const LONG = 2000, MANY_ITEMS = 100;
 
 // Whole milliseconds say little of a message that took half a one.
 export function span(nanoseconds) {
@@ -43,9 +43,12 @@ export function brief(value, most = SHORT) {
   return cut(words(value, 0), most);
 }
 
-export const inFull = (value) => cut(words(value, 0, MANY_ITEMS), LONG);
+// The keys of a spec's functions are values, so they keep their spelling.
+export const fieldName = (film, name) => (film.spec ? name : spaced(name));
+export const inFull = (film, value) => cut(words(value, 0, { items: MANY_ITEMS, nameOf: (name) => fieldName(film, name) }), LONG);
 
-function words(value, depth, items = FEW_ITEMS) {
+function words(value, depth, style = { items: 9, nameOf: spaced }) {
+  const { items, nameOf } = style;
   if (value === null || value === undefined) return 'none';
   if (typeof value !== 'object') return String(value);
   if (depth > 6) return '…';
@@ -54,13 +57,13 @@ function words(value, depth, items = FEW_ITEMS) {
   if (short !== null) return short;
   if (Array.isArray(value)) {
     // One sees where a record ends and the next one begins.
-    const said = value.slice(0, items).map((item) => (value.length > 1 && fieldsOf(item) > 1 ? `(${words(item, depth + 1, items)})` : words(item, depth + 1, items)));
+    const said = value.slice(0, items).map((item) => (value.length > 1 && fieldsOf(item) > 1 ? `(${words(item, depth + 1, style)})` : words(item, depth + 1, style)));
     return `[${said.join(', ')}${value.length > items ? ', …' : ''}]`;
   }
   const fields = Object.entries(value).map(([name, inner]) => {
-    const said = words(inner, depth + 1, items);
+    const said = words(inner, depth + 1, style);
     const isNested = inner !== null && typeof inner === 'object' && !Array.isArray(inner) && !isVariant(value) && !isDuration(inner) && shortName(inner) === null;
-    return `${spaced(name)} ${isNested ? `(${said})` : said}`.trim();
+    return `${nameOf(name)} ${isNested ? `(${said})` : said}`.trim();
   });
   return fields.join(', ');
 }
@@ -116,6 +119,12 @@ export const DELIVERIES = {
   [DELIVERY.down]: 'dropped: the receiver was down',
   [DELIVERY.late]: 'arrived late',
 };
+
+// These words stand beside an arrow.
+export const FATES = { [DELIVERY.lost]: 'lost', [DELIVERY.cutOff]: 'cut off', [DELIVERY.down]: 'receiver down', [DELIVERY.late]: 'late', [DELIVERY.underway]: 'in flight' };
+
+// These words stand in a band: `leader · term 2`.
+export const roleInWords = ({ names }, role, epoch) => [names[role]?.replaceAll('_', ' '), names[epoch]].filter(Boolean).join(' · ');
 
 // Records that were written and had not reached the disk.
 export const lostRecords = (film, step) => did(film, step).find(([what]) => what === 'loses')?.[1] ?? 0;

@@ -304,7 +304,7 @@ addEventListener('resize', draw);
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw);
 
 document.title = $('title').textContent = `${data.title}: ${operations.length} operation${operations.length === 1 ? '' : 's'}`;
-$('verdict').textContent = stuck ? `✗ Not linearizable. ${conflictInWords()}` : `${data.verdict}. ${data.reason}`;
+$('verdict').textContent = stuck ? `✗ Not linearizable. ${conflictInWords()}` : `${data.verdict === 'linearizable' ? '✓ Linearizable' : '? Not decided'}. ${data.reason}`;
 $('walk').textContent = `n and p go through ${stuck ? 'the counterexample' : 'the order'}.`;
 for (const item of document.querySelectorAll('.of-violation')) item.hidden = !stuck;
 if (data.times) {

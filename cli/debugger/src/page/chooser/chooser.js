@@ -42,8 +42,9 @@ export class Chooser {
   start() {
     if (this.catalog.algorithm.length) this.offerChoice();
     byId('copy').onclick = () => this.copyLink();
-    const follow = async () => {
-      const { hash } = location;
+    // A running clock may have changed the address again before the event arrives, so the event's own address counts.
+    const follow = async (event) => {
+      const { hash } = new URL(event?.newURL ?? location.href);
       // The run that is still open must not write its address over this one.
       this.isChoosing = true;
       const mine = ++this.turn, isOpen = await this.open(() => readAddress(hash), mine);
