@@ -542,7 +542,7 @@ pub(crate) fn is_pure(folder: &str) -> bool {
 }
 
 /// `core` and `subjects` only group crates, and are no part of their names.
-fn without_group(path: &str) -> &str {
+pub(crate) fn without_group(path: &str) -> &str {
     path.strip_prefix("core/").or(path.strip_prefix("subjects/")).unwrap_or(path)
 }
 

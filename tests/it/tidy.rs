@@ -8,7 +8,7 @@ use std::{
 };
 
 use crate::{
-    architecture::{is_pure, outermost_crate},
+    architecture::{is_pure, outermost_crate, without_group},
     files::{File, check_repository, fails, files, passes, root},
 };
 
@@ -27,8 +27,11 @@ fn every_crate_is_the_package_of_its_folder() {
 fn is_the_package_of_its_folder(file: &File) -> Option<String> {
     let folder = folder_of_manifest(file)?;
     // The crate that users name has the short name.
-    let package =
-        if folder == "synod" { folder.to_owned() } else { format!("synod-{}", folder.replace('/', "-")) };
+    let package = if folder == "synod" {
+        folder.to_owned()
+    } else {
+        format!("synod-{}", without_group(folder).replace('/', "-"))
+    };
     let line = format!("name = \"{package}\"");
     let named = file.text.lines().any(|candidate| candidate == line);
     (!named).then(|| format!("the package of this folder is {package}"))

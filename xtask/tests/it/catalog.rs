@@ -26,7 +26,8 @@ fn every_named_test_is_in_its_package() {
     let manifest: toml::Table = fs::read_to_string(root().join("Cargo.toml")).unwrap().parse().unwrap();
     let mut sources = BTreeMap::<String, String>::new();
     for member in manifest["workspace"]["members"].as_array().unwrap().iter().filter_map(|it| it.as_str()) {
-        let source = sources.entry(format!("synod-{}", member.replace('/', "-"))).or_default();
+        let below_group = member.trim_start_matches("core/").trim_start_matches("subjects/");
+        let source = sources.entry(format!("synod-{}", below_group.replace('/', "-"))).or_default();
         // A detector builds the library's unit tests or the program `it`.
         for folder in ["src", "it", "tests/it"].map(|folder| root().join(member).join(folder)) {
             for file in scratch::files(&folder).unwrap_or_default() {
