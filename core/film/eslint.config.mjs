@@ -3,7 +3,7 @@
 import js from '@eslint/js';
 
 const browser = [
-  'document', 'location', 'history', 'innerHeight', 'scrollY', 'devicePixelRatio', 'matchMedia', 'getComputedStyle', 'requestAnimationFrame',
+  'document', 'location', 'history', 'innerHeight', 'scrollBy', 'scrollY', 'devicePixelRatio', 'matchMedia', 'getComputedStyle', 'requestAnimationFrame',
   'addEventListener', 'setInterval', 'clearInterval', 'setTimeout', 'clearTimeout', 'atob', 'Blob', 'DecompressionStream', 'Response', 'Option', 'fetch',
   'console', 'URL', 'URLSearchParams', 'WebAssembly', 'TextEncoder', 'TextDecoder', 'performance', 'navigator',
 ];

@@ -208,6 +208,10 @@ fn a_wrong_lesson_or_link_is_refused_with_its_place() {
     error: this link cannot be opened: it has “node”, and can have algorithm, nodes, seed, lesson, guide, at, try, code, set, do
     $ play #nodes=400
     error: this link cannot be opened: raft takes 1 to 25 nodes
+    $ play #do=ask+n1+x%3
+    error: this link cannot be opened: it ends within an escape, so it was cut short; copy all of it
+    $ play #do=file+8
+    error: this link cannot be opened: it continues a file; name that file, and put the link's part from # on after the printed address
     $ play #nodes=3 --seed 2
     error: --seed: the link determines the run; change it there
     "#);

@@ -245,8 +245,9 @@ fn the_faults_of_a_trace_are_read_with_or_without_their_events() {
     exits(&dir, "trace texts.trace.jsonl --html texts.html", 0);
     let [with, without] = ["faults.html", "texts.html"].map(|page| {
         let mut data: Value = film_data(&read_file(&dir, page)).parse().expect("it is JSON");
-        // Only a run that is repeated has verdicts.
+        // Only a run that is repeated has verdicts, and names the faults outside its fault model.
         data[0]["held"].take();
+        data[0]["beyond"].take();
         data
     });
     assert!(with == without, "the timelines differ");

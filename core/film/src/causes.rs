@@ -81,10 +81,11 @@ impl Film {
         let mut beyond = self.recording.fault_kinds();
         beyond.extend(&self.teaching.faults);
         beyond.retain(|fault| {
-            // A partition only loses messages, and so does a connection that breaks.
+            // A partition only loses messages, and so does a connection that breaks. Crashes may coincide.
             let like = match fault {
                 Fault::Partition => Fault::Loss,
                 Fault::Loss => Fault::Disconnect,
+                Fault::PowerFailure => Fault::Crash,
                 other => *other,
             };
             !tolerated.contains(fault) && !tolerated.contains(&like)

@@ -86,7 +86,7 @@ fn file_with_a_partition() -> Session {
 fn a_counterexample_has_its_partition_until_undo_goes_past_it() {
     let mut session = file_with_a_partition();
     let state = order(&mut session, "");
-    assert_snapshot!(state["partition"], @"");
+    assert_snapshot!(state["partition"], @r#""after step 10, no message passes between n2 and n1, n3, as in a partition""#);
     assert_eq!((list(&state["cuts"]).len(), &state["beyond"]), (2, &json!(["late messages", "partitions"])));
 
     let mut undone = state;
@@ -112,10 +112,10 @@ fn each_tab_has_its_own_copy_of_a_file() {
     }
 
     let changed = ask("tabs/a/do", &format!("{}; undo; undo; crash n1", link(&whole)));
-    assert_snapshot!(link(&changed), @"");
+    assert_snapshot!(link(&changed), @"file 6; crash n1");
     assert_eq!(ask("tabs/b/do", &link(&whole)), whole);
     assert_eq!(ask("tabs/c/do", &link(&changed)), changed);
-    assert_snapshot!(refusal(&mut session("3pc", 3), "file 2"), @"");
+    assert_snapshot!(refusal(&mut session("3pc", 3), "file 2"), @"this link continues a file: run `synod play FILE`, and put the link's part from # on after its address");
 }
 
 #[test]
