@@ -10,7 +10,7 @@ use synod_xtask::mutants;
 const WORKSPACE: [(&str, &str); 8] = [
     (
         "Cargo.toml",
-        "[workspace]\nmembers = ['cli', 'lab']\nresolver = '3'\n\
+        "[workspace]\nmembers = ['cli', 'core/lab']\nresolver = '3'\n\
          [profile.release]\nopt-level = 0\n[profile.quick]\ninherits = 'release'\n",
     ),
     (
@@ -18,18 +18,18 @@ const WORKSPACE: [(&str, &str); 8] = [
         "version = 4\n[[package]]\nname = 'synod-cli'\nversion = '0.0.0'\ndependencies = ['synod-lab']\n\
          [[package]]\nname = 'synod-lab'\nversion = '0.0.0'\n",
     ),
-    ("lab/Cargo.toml", "[package]\nname = 'synod-lab'\nedition = '2024'\n[features]\nfamily = []\n"),
+    ("core/lab/Cargo.toml", "[package]\nname = 'synod-lab'\nedition = '2024'\n[features]\nfamily = []\n"),
     (
         "cli/Cargo.toml",
-        "[package]\nname = 'synod-cli'\nedition = '2024'\n[dependencies]\nsynod-lab.path = '../lab'\n",
+        "[package]\nname = 'synod-cli'\nedition = '2024'\n[dependencies]\nsynod-lab.path = '../core/lab'\n",
     ),
     (
-        "lab/src/lib.rs",
+        "core/lab/src/lib.rs",
         "/*\nlist! {\n\"family\" \"sum\";\n}\n*/\n\
          pub fn fails(seed: u64) -> bool { seed == 9000 }\npub fn sum(a: u8, b: u8) -> u8 { a + b }\n",
     ),
     (
-        "lab/tests/it.rs",
+        "core/lab/tests/it.rs",
         "#[test] fn adds() { assert_eq!(synod_lab::sum(2, 2), 4) }\n#[test] fn broken() { panic!() }\n",
     ),
     (
@@ -53,7 +53,7 @@ const MUTANTS: [[&str; 5]; 8] = [
     ["minus", "adds", "a + b", "a - b", "caught: adds fails"],
     ["times", "adds", "a + b", "a * b", "MISSED: adds passes"],
     ["no-rust", "adds", "a + b", "a +", "ERROR: the mutant does not compile:"],
-    ["stale", "adds", "b + a", "b", "ERROR: lab/src/lib.rs has this fragment 0 times"],
+    ["stale", "adds", "b + a", "b", "ERROR: core/lab/src/lib.rs has this fragment 0 times"],
     ["red-before", "broken", "a + b", "a", "ERROR: without a mutant, synod-lab has no test broken"],
     ["renamed", "gone", "a + b", "a", "ERROR: without a mutant, synod-lab has no test gone"],
 ];
@@ -67,10 +67,10 @@ fn only_a_failure_that_the_mutant_causes_is_a_catch() {
         let detector = if test.is_empty() { "sweep" } else { "test" };
         format!(
             "[[mutant]]\nname = '{name}'\nwhat = ''\ncaught_by = ['{detector}']\ntest = 'synod-lab {test}'\n\
-             edit = [{{ file = 'lab/src/lib.rs', replace = '{replace}', by = '{by}' }}]\n"
+             edit = [{{ file = 'core/lab/src/lib.rs', replace = '{replace}', by = '{by}' }}]\n"
         )
     });
-    for (file, text) in WORKSPACE.into_iter().chain([("lab/mutants/sum.toml", &*catalog.concat())]) {
+    for (file, text) in WORKSPACE.into_iter().chain([("core/lab/mutants/sum.toml", &*catalog.concat())]) {
         fs::create_dir_all(root.join(file).parent().unwrap()).unwrap();
         fs::write(root.join(file), text).unwrap();
     }
@@ -90,9 +90,9 @@ fn only_a_failure_that_the_mutant_causes_is_a_catch() {
     let copy = root.join("target/mutants/source");
     let modified = || fs::metadata(copy.join("cli/src/main.rs")).unwrap().modified().unwrap();
     let before = modified();
-    fs::write(copy.join("lab/src/lib.rs"), "a mutant that was left behind").unwrap();
+    fs::write(copy.join("core/lab/src/lib.rs"), "a mutant that was left behind").unwrap();
     fs::remove_file(root.join("README.md")).unwrap();
     assert_eq!(run(&["minus".into()]).0, Ok(()));
     assert!(modified() == before && !copy.join("README.md").exists());
-    assert_eq!(fs::read_to_string(root.join("lab/src/lib.rs")).unwrap(), WORKSPACE[4].1);
+    assert_eq!(fs::read_to_string(root.join("core/lab/src/lib.rs")).unwrap(), WORKSPACE[4].1);
 }

@@ -108,7 +108,7 @@ fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
         }
 
         let first = examples[0];
-        for mistyped in ["what?".to_owned(), format!("{first};"), format!("{first} {first}")] {
+        for mistyped in ["what?".to_owned(), format!("{first};"), format!("{first} what?")] {
             let error = refusal(&mut session, &format!("ask n2 {mistyped}"));
             let expected =
                 format!("“{mistyped}” is not a request of {}; write one such as “{first}”", entry.name());
