@@ -87,7 +87,10 @@ impl Node for TwoPhase {
     /// Spec: PresumedAbort!Restart
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {
         config.must_admit(id);
-        assert!(durable.life < Run::LAST_LIFE, "Exactly once: no two lives of {id} have the same number");
+        assert!(
+            durable.life < Run::LAST_LIFE,
+            "Exactly once: no two incarnations of {id} have the same number"
+        );
 
         let mut node = TwoPhase {
             id,

@@ -41,7 +41,7 @@ impl fmt::Display for WorkerId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.life {
             0 | 1 => self.node.fmt(f),
-            incarnation => write!(f, "{} (life {incarnation})", self.node),
+            incarnation => write!(f, "{} (incarnation {incarnation})", self.node),
         }
     }
 }

@@ -61,7 +61,7 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
     let file = language.main_file();
     let command = command(checkout);
     let first_run =
-        if checkout.is_installed { "" } else { "The first run builds the judge, which takes a minute. " };
+        if checkout.is_installed { "" } else { "The first run builds the grader, which takes a minute. " };
     Ok(format!(
         "{shown}: {}. The handout is README.md, and you write {file}.\n\nNext:  {command} status {shown}\n\n\
          {first_run}The first part fails until you write your node.\n",

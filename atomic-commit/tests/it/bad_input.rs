@@ -349,5 +349,5 @@ fn the_last_incarnation() {
     let node = boots::<two_phase::TwoPhase>(1, &config, persistent(Run::LAST_LIFE - 1));
     assert_eq!(node.persistent().life, Run::LAST_LIFE);
     let error = boot_panic::<two_phase::TwoPhase>(1, config, persistent(Run::LAST_LIFE));
-    assert_snapshot!(error, @"Exactly once: no two lives of n1 have the same number");
+    assert_snapshot!(error, @"Exactly once: no two incarnations of n1 have the same number");
 }

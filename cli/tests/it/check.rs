@@ -213,7 +213,7 @@ fn a_search_that_reaches_a_limit_says_what_it_covered() {
         &["every path of up to", "--look-further to sample deeper runs"],
     );
     let further = prints(&folder, "check paxos --max-states 500 --look-further", 3);
-    has(&further, "steps of untimed runs under the fault model");
+    has(&further, "steps of asynchronous runs under the fault model");
 
     // Without reductions, this scope has 2,184 states, and three times as many steps.
     let transfer = "check raft --scope transfer --unreduced --engine dfs --max-states";

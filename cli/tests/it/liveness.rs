@@ -44,8 +44,8 @@ fn a_sweep_says_when_it_skips_the_untimed_runs() {
     };
     assert_eq!(note("--set nodes=3 --set liveness.operations=0"), "");
     assert_snapshot!([note("--faults crash"), note("--set clients=2")].join("\n"), @"
-    note: the untimed runs are skipped, because they cannot be limited to the chosen faults
-    note: the untimed runs are skipped, because they would ignore the setting clients
+    note: the asynchronous runs are skipped, because they cannot be limited to the chosen faults
+    note: the asynchronous runs are skipped, because they would ignore the setting clients
     ");
 }
 

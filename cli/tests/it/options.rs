@@ -73,7 +73,7 @@ fn a_sweep_has_the_nodes_that_its_scenario_names() {
     has(&prints(&dir, "sweep chain --seeds 0..4 --scenario late.toml", 0), "4 crashes");
     assert_snapshot!(stderr_of(&dir, "sweep raft --seeds 0..4 --scenario three.toml", 2), @"
     sweeping raft seeds 0..4
-    note: the untimed runs are skipped, because they cannot follow a scenario
+    note: the asynchronous runs are skipped, because they cannot follow a scenario
     error: seed 0 cannot run with these options: rule 1 of the scenario targets n7, and the nodes are n1 to n3; name one of them, or have more nodes (nodes)
     ");
 }

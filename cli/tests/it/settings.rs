@@ -220,7 +220,7 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
     $ --set clock.jump=1s
     sweeping raft seeds 0..2
     warning: clock.jump=1s has no effect: the first 2 seeds are the same without it; it may need a fault, another setting or a longer run
-    note: the untimed runs are skipped, because they cannot be limited to the chosen faults
+    note: the asynchronous runs are skipped, because they cannot be limited to the chosen faults
     $ --over clock.jump=1s,2s
     warning: --over clock.jump has no effect: all its values make the same first runs
     $ --set network.delay=2ms --set node.heartbeat_interval=20ms --set load.keys=2 --set network.loss=0

@@ -133,7 +133,7 @@ Examples:
 Files for each counterexample:
   ALGORITHM-seed-N.replay.jsonl  for `synod replay`
   ALGORITHM-seed-N.rs            a regression test
-  ALGORITHM-seed-N.html          a film, or HTML timeline
+  ALGORITHM-seed-N.html          an HTML timeline
   ALGORITHM-seed-N.knobs.txt     the settings that the seed chose
 
 With --out, sweep.json is the report of the sweep.";
@@ -300,7 +300,7 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "ENGINE", value_parser = ["bfs", "dfs", "simulation"])]
     pub engine: Option<String>,
 
-    /// Also make the untimed runs of a sweep, which keep to the algorithm's fault model instead of the budget
+    /// Also make the asynchronous runs of a sweep, under the algorithm's fault model instead of the budget
     /// [default: only for an algorithm without scopes, without --budget]
     #[arg(long, conflicts_with_all = ["engine", "explore", "show"])]
     pub look_further: bool,

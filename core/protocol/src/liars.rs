@@ -171,11 +171,14 @@ impl Liars {
         }
 
         if self.nodes != nodes {
-            return Err(format!("the liars are planned for {} nodes, and there are {nodes}", self.nodes));
+            return Err(format!(
+                "the Byzantine faults are planned for {} nodes, and there are {nodes}",
+                self.nodes
+            ));
         }
         if nodes.saturating_add(self.twins.len() as u32) > MAX_PLACES {
             return Err(format!(
-                "a cluster with liars has {MAX_PLACES} nodes and twins at most; use fewer nodes"
+                "a cluster with Byzantine nodes has {MAX_PLACES} nodes and twins at most; use fewer nodes"
             ));
         }
 
@@ -184,7 +187,7 @@ impl Liars {
         let of_rules = self.mutations.iter().flat_map(|rule| rule.to.iter().chain([&rule.liar]));
         let mut named = self.twins.iter().chain(&self.both).chain(sides).chain(of_rules);
         if let Some(id) = named.find(|id| !(1..=nodes).contains(&id.0)) {
-            return Err(format!("the plan of the liars names {id}, and the nodes are n1 to n{nodes}"));
+            return Err(format!("the plan of Byzantine faults names {id}, and the nodes are n1 to n{nodes}"));
         }
 
         match self.twins.iter().enumerate().find(|(nth, id)| self.twins[..*nth].contains(id)) {

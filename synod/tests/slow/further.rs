@@ -93,7 +93,7 @@ fn a_test_exceeds_its_budget_only_on_request() {
     assert_says(&check::<Tolerant>("requests=1").run().expect_err("it tests nothing"), &["timers=2"]);
 
     let further = check::<Tolerant>("timers=1,requests=1").look_further().run().expect_err("it panics");
-    assert_says(&further, &["a third timeout", "found by `look_further` in an untimed walk"]);
+    assert_says(&further, &["a third timeout", "found by `look_further` in an asynchronous walk"]);
     let given = check::<Tolerant>("timers=3,requests=1").run().expect_err("it panics");
     assert_says(&given, &["found within the budget \"timers=3,requests=1\""]);
 }

@@ -96,11 +96,11 @@ fn an_impossible_opening_is_refused() {
     };
     assert_eq!(after_a_put(Opening::Deliver("Copy", n2)), Ok(None));
     assert_eq!(after_a_put(Opening::Fire(n1, Resend)), Ok(None));
-    assert_snapshot!(headline(after_a_put(Opening::Fire(n2, Resend))), @"step 2 of the opening, Fire(n2, Resend), cannot happen: the timer is not armed");
-    assert_snapshot!(headline(after_a_put(Opening::Deliver("copy", n2))), @r#"step 2 of the opening, Deliver("copy", n2), cannot happen: no such message is in flight to that node"#);
-    assert_snapshot!(headline(after_a_put(Opening::Lose(NodeId(4)))), @"step 2 of the opening, Lose(n4), cannot happen: the cluster has no such node");
-    assert_snapshot!(headline(after_a_put(Opening::Call(1, n1))), @"step 2 of the opening, Call(1, n1), cannot happen: there is no such client; the index 0 names the first one");
-    assert_snapshot!(headline(after_a_put(Opening::Call(0, n1))), @"step 2 of the opening, Call(0, n1), cannot happen: the client has no request left, or still waits for a response");
+    assert_snapshot!(headline(after_a_put(Opening::Fire(n2, Resend))), @"step 2 of the scripted prefix, Fire(n2, Resend), cannot happen: the timer is not armed");
+    assert_snapshot!(headline(after_a_put(Opening::Deliver("copy", n2))), @r#"step 2 of the scripted prefix, Deliver("copy", n2), cannot happen: no such message is in flight to that node"#);
+    assert_snapshot!(headline(after_a_put(Opening::Lose(NodeId(4)))), @"step 2 of the scripted prefix, Lose(n4), cannot happen: the cluster has no such node");
+    assert_snapshot!(headline(after_a_put(Opening::Call(1, n1))), @"step 2 of the scripted prefix, Call(1, n1), cannot happen: there is no such client; the index 0 names the first one");
+    assert_snapshot!(headline(after_a_put(Opening::Call(0, n1))), @"step 2 of the scripted prefix, Call(0, n1), cannot happen: the client has no request left, or still waits for a response");
 }
 
 #[test]

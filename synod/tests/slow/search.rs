@@ -288,7 +288,7 @@ fn an_ambush_hits_the_fragile_step_of_a_recovery() {
     for bug in ["epoch-before-history", "snapshot-only-in-memory"] {
         let sweep = Sweep::of::<Zab>(test(bug)).set("node.bug", bug).shrinking_for(Duration::ZERO);
         let report = with_bug("none", || sweep.run(0..400)).expect_err("it is found");
-        crate::assert_says(&report, &["found in an untimed walk"]);
+        crate::assert_says(&report, &["found in an asynchronous walk"]);
     }
 }
 

@@ -65,7 +65,7 @@ fn one_undecided_seed_fails_a_sweep() {
 fn an_undecided_untimed_run_fails_a_sweep() {
     let sweep = Sweep::of::<Unsure<true>>(crate::test("untimed")).set("liveness.operations", 0);
     let report = sweep.seeds(0..5).expect_err("it is undecided");
-    crate::assert_says(&report, &["an untimed run's history got no verdict: it has no times"]);
+    crate::assert_says(&report, &["an asynchronous run's history got no verdict: it has no times"]);
 }
 
 /// The primary resends a lost copy only at a timeout, so only a sampled run leads to a second answer.

@@ -59,10 +59,10 @@ pub fn quorums_fit_every_size(_: &Trial) -> Verdict {
             let (n, config) = (nodes as usize, Config::new(nodes));
             let (f, quorum) = (config.faulty(), config.echo_quorum());
             let about = format!("with n = {n} and f = {f}, your quorum is {quorum}");
-            expect(2 * quorum > n + f, format!("{about}: two such quorums may share only liars"))?;
+            expect(2 * quorum > n + f, format!("{about}: two such quorums may share only Byzantine servers"))?;
             expect(
                 quorum <= n - f,
-                format!("{about}: if the liars send nothing, the correct servers are too few for a quorum"),
+                format!("{about}: if the Byzantine servers send nothing, the correct servers are too few for a quorum"),
             )?;
             let mut server = Alone::new(nodes);
             others(nodes).zip(1..=quorum).try_for_each(|(from, count)| {
@@ -87,14 +87,14 @@ pub fn nobody_is_left_out(_: &Trial) -> Verdict {
                 }
                 let has_delivered = server.0.log().delivered.get(FIRST).is_some();
                 let flaw = match (ready_at, has_delivered) {
-                    (Some(_), _) if count <= f => "it must not be ready yet, because they may all be liars",
+                    (Some(_), _) if count <= f => "it must not be ready yet, because they may all be Byzantine",
                     // The others can rely on n2 and on `count - f` more, and this code needs `at` to become
                     // ready.
                     (at, true) if at.is_none_or(|at| count + 1 < at + f) => {
-                        "it must not deliver yet. If f of them are liars, the correct ones are too few to make the other servers ready with your threshold"
+                        "it must not deliver yet. If f of them are Byzantine, the correct ones are too few to make the other servers ready with your threshold"
                     }
                     (_, false) if count + 1 + f >= nodes as usize => {
-                        "it should be ready and deliver by now, because the remaining servers may be liars that send nothing"
+                        "it should be ready and deliver by now, because the remaining servers may be Byzantine, and send nothing"
                     }
                     _ => return Ok(()),
                 };

@@ -25,7 +25,7 @@ use synod_transactions::spanner::{
 
 // `borrows` in lab.toml brings these two files.
 #[rustfmt::skip]
-#[allow(dead_code, reason = "the judge needs only the usual requests")]
+#[allow(dead_code, reason = "the grader needs only the usual requests")]
 mod clients;
 #[rustfmt::skip]
 mod state_view;

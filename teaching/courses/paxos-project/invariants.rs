@@ -103,7 +103,7 @@ impl Observer<Hosted> for History {
             _ => Ok(()),
         });
         checked.unwrap_or_else(|panic| {
-            let message = format!("`accepted`, `chosen` or `store` of {id} panics: {panic}. The judge also asks about empty slots, such as the one after `last_slot`");
+            let message = format!("`accepted`, `chosen` or `store` of {id} panics: {panic}. The grader also asks about empty slots, such as the one after `last_slot`");
             Err(Violation::new(VIEW, message))
         })
     }

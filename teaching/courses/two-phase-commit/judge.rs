@@ -15,7 +15,7 @@ use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore_up_to_
 
 // `borrows` in lab.toml brings these four files.
 #[rustfmt::skip]
-#[allow(dead_code, reason = "the judge needs only the usual requests")]
+#[allow(dead_code, reason = "the grader needs only the usual requests")]
 mod clients;
 #[rustfmt::skip]
 mod captions;

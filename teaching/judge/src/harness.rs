@@ -120,7 +120,7 @@ fn print_feedback(part: &Part, feedback: &Story) {
         let command = format!("{}{} ", synod_cli_debugger::LAB_PLAY_COMMAND, part.name);
         let film = film.replace("`synod play ${word} ", &command);
         match kept.and_then(|()| fs::write(&path, film)) {
-            Ok(()) => println!("  film:  {OPEN} {}", path.display()),
+            Ok(()) => println!("  timeline: {OPEN} {}", path.display()),
             Err(error) => println!("  the timeline was not written: {}: {error}", path.display()),
         }
     }
@@ -173,7 +173,7 @@ fn status(parts: &[Part], words: &[&str]) -> bool {
 fn holds_in_a_process(part: &Part) -> Result<bool, String> {
     let ended =
         env::current_exe().and_then(|program| Command::new(program).args(["--holds", part.name]).output());
-    let ended = ended.map_err(|error| format!("the judge cannot start itself: {error}"))?;
+    let ended = ended.map_err(|error| format!("the grader cannot start itself: {error}"))?;
     #[cfg(unix)]
     if std::os::unix::process::ExitStatusExt::signal(&ended.status) == Some(9) {
         let name = part.name;

@@ -297,7 +297,7 @@ pub fn explore<A: Simulated>(scope: Scope<A::Node>) -> Verdict {
         return Ok(());
     }
     Err(format!(
-        "this small cluster has more than {MAX_STATES} states, so the judge could not check them all: does \
+        "this small cluster has more than {MAX_STATES} states, so the grader could not check them all: does \
          your code send messages that are not needed?"
     )
     .into())

@@ -42,7 +42,7 @@ pub(crate) fn add_tried_steps(violation: &Violation, rows: &mut Rows) {
         return;
     }
 
-    rows.add_row(None, None, "", "the judge goes on with copies of the nodes".to_owned());
+    rows.add_row(None, None, "", "the grader goes on with copies of the nodes".to_owned());
     for TriedStep { at, from, mark, text } in steps {
         rows.add_row(at, from, mark, text);
     }

@@ -235,7 +235,7 @@ mod grading {
         assert!(feedback.ends_with("synod lab status --part serves"), "{feedback}");
         insta::assert_snapshot!(grade["notes"][0].as_str().unwrap(), @r"
         safe_requests: this rule was not checked with 3 nodes, which costs no points: a new leader answers a read only when it knows which entries are committed
-        The judge could not complete its schedule: it needs to lose the messages of one write, but no message contains its value as text
+        The grader could not complete its schedule: it needs to lose the messages of one write, but no message contains its value as text
         ");
     }
 

@@ -37,7 +37,7 @@ Examples:
   synod run raft --otlp http://127.0.0.1:4317
 
   # Write an HTML timeline of messages and states
-  synod run raft --seed 7 --html film.html
+  synod run raft --seed 7 --html timeline.html
 
   # Make a small run for a class, with a captioned timeline
   synod run raft --lecture

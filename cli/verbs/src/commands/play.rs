@@ -50,7 +50,7 @@ Examples:
   synod play synod-out/sweep-3pc/3pc-seed-2.replay.jsonl
 
   # Continue from a step of an HTML timeline
-  synod play film.html --step 120
+  synod play timeline.html --step 120
 
 On the page you run the cluster, deliver or drop messages, fire timers, crash nodes, cut links and undo \
 (docs/stage.md).";
@@ -71,7 +71,7 @@ pub(crate) struct PlayArgs {
     #[arg(long, value_name = "N", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub seed: Option<u64>,
 
-    /// Change a setting of the nodes (node.NAME=VALUE) or of the liars (liars.NAME=VALUE), as in `synod run`
+    /// Set node.NAME=VALUE, or liars.NAME=VALUE for Byzantine nodes, as in `synod run`
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,
 
@@ -111,7 +111,7 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
 
     let server = listen(args.port)?;
     let url = server.url() + &fragment;
-    println!("the stage: {url}\n\nOpen this interactive debugger in a browser. Ctrl-C ends it.");
+    println!("the debugger: {url}\n\nOpen this address in a browser. Ctrl-C ends it.");
     server.serve_with(&mut |asked| playground.answer(asked.path, asked.body));
     Ok(Exit::Holds)
 }

@@ -42,7 +42,7 @@ Examples:
   synod trace trace.jsonl --before 120 450
 
   # Write an HTML timeline of messages and states
-  synod trace trace.jsonl --html film.html
+  synod trace trace.jsonl --html timeline.html
 
   # Draw these steps as a sequence diagram
   synod trace trace.jsonl --svg run.svg --steps 80 140

@@ -7,7 +7,7 @@ use synod_lab_core::comparison::{Contestant, Load, Measured};
 
 use super::Page;
 
-const INTRODUCTION: &str = "\n## One decision, with and without liars\n\n\
+const INTRODUCTION: &str = "\n## One decision, with and without Byzantine nodes\n\n\
     One client writes, one call at a time. The messages are those between servers that every call needs, so heartbeats, checkpoints and\n\
     those of PBFT's gateway are left out. The delays include the two between the client and its server or gateway.\n\n\
     | | servers | messages | of which | delays |\n|---|---:|---:|---|---:|\n";

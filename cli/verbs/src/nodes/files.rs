@@ -78,7 +78,7 @@ const MERGE_EXAMPLES: &str = "\
 Examples:
   # Write run/trace.jsonl, and an HTML timeline of it
   synod merge run
-  synod trace run/trace.jsonl --html film.html
+  synod trace run/trace.jsonl --html timeline.html
 
 `synod cluster` and `synod torture` merge automatically. For nodes on several machines, copy their files \
 into one directory.";
@@ -100,7 +100,7 @@ pub(super) fn merge_folder(folder: &Path) -> Result<Exit, Failure> {
     })?;
     let trace = shell_quote(&trace.display().to_string()).into_owned();
     println!(
-        "{trace} has {} steps; for an HTML timeline: {} trace {trace} --html film.html",
+        "{trace} has {} steps; for an HTML timeline: {} trace {trace} --html timeline.html",
         grouped(merged.steps),
         program()
     );

@@ -104,10 +104,10 @@ impl std::fmt::Display for RunKind {
             RunKind::Timed => "a timed run",
             RunKind::Mixed => "a timed run with mixed settings",
             RunKind::LargeValues => "a timed run with large values",
-            RunKind::Walk => "an untimed walk",
-            RunKind::LateReplies => "an untimed run with late replies",
-            RunKind::Race => "an untimed race",
-            RunKind::OldDisk => "an untimed run with an old disk",
+            RunKind::Walk => "an asynchronous walk",
+            RunKind::LateReplies => "an asynchronous run with late replies",
+            RunKind::Race => "an asynchronous race",
+            RunKind::OldDisk => "an asynchronous run with an old disk",
             RunKind::GuidedSearch => "the guided search",
         })
     }

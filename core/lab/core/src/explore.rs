@@ -108,7 +108,7 @@ fn select_scope<A: Simulated>(
         let highest_id = scope.opening.iter().filter_map(Opening::node).map(|id| id.0).max();
         if nodes != scope.nodes && !scope.liars.is_empty() {
             return Err(OptionError::Liars(format!(
-                "--nodes {nodes}: the liars of the scope {} need {} nodes",
+                "--nodes {nodes}: the Byzantine nodes of the scope {} need {} nodes",
                 scope.name, scope.nodes
             )));
         }

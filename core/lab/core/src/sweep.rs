@@ -236,8 +236,10 @@ fn run_seed(
         let Ok(found) = searched else { return Ok(None) };
         match found {
             Some(found) if found.property == HISTORIES_ARE_DECIDED => {
-                why_undecided
-                    .get_or_insert(format!("an untimed run's history got no verdict: {}", found.message()));
+                why_undecided.get_or_insert(format!(
+                    "an asynchronous run's history got no verdict: {}",
+                    found.message()
+                ));
             }
             found => violation = found,
         }
@@ -389,15 +391,15 @@ impl Report {
 
         let again = options.again(subject, seed);
         let replay = quoted_path(".replay.jsonl");
-        lines.push(format!("  again:   {again}"));
+        lines.push(format!("  again:     {again}"));
         let program = commands::program();
-        lines.push(format!("  replay:  {program} replay {replay}"));
+        lines.push(format!("  replay:    {program} replay {replay}"));
         if let Some(node) = last_node {
-            lines.push(format!("  a state: {program} replay {replay} --until {steps} --state {node}"));
+            lines.push(format!("  a state:   {program} replay {replay} --until {steps} --state {node}"));
         }
-        lines.push(format!("  a film:  {}", quoted_path(".html")));
-        lines.push(format!("  a test:  {}", quoted_path(".rs")));
-        lines.push(format!("  config:  {}", quoted_path(".knobs.txt")));
+        lines.push(format!("  timeline:  {}", quoted_path(".html")));
+        lines.push(format!("  a test:    {}", quoted_path(".rs")));
+        lines.push(format!("  settings:  {}", quoted_path(".knobs.txt")));
 
         let files = vec![
             (format!("{name}.replay.jsonl"), counterexample.recording(subject)),

@@ -86,7 +86,7 @@ impl Display for Phase {
                     write!(f, ", {} cut off", names(cut_off, " "))?;
                 }
                 if *byzantine_active {
-                    f.write_str(", and the liars go on")?;
+                    f.write_str(", and the Byzantine nodes go on")?;
                 }
                 Ok(())
             }

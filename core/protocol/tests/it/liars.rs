@@ -125,7 +125,7 @@ fn a_signature_binds_its_signer_and_its_statement() {
 fn a_plan_for_another_cluster_is_refused() {
     let twins = |ids: &[u32]| Liars::with_twins(4, &ids.iter().copied().map(NodeId).collect::<Vec<_>>());
     assert_eq!(twins(&[1, 4]).check(4), Ok(()));
-    assert_snapshot!(twins(&[1]).check(5).unwrap_err(), @"the liars are planned for 4 nodes, and there are 5");
-    assert_snapshot!(twins(&[5]).check(4).unwrap_err(), @"the plan of the liars names n5, and the nodes are n1 to n4");
+    assert_snapshot!(twins(&[1]).check(5).unwrap_err(), @"the Byzantine faults are planned for 4 nodes, and there are 5");
+    assert_snapshot!(twins(&[5]).check(4).unwrap_err(), @"the plan of Byzantine faults names n5, and the nodes are n1 to n4");
     assert_snapshot!(twins(&[2, 2]).check(4).unwrap_err(), @"n2 has two twins, and a node can have only one");
 }

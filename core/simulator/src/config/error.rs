@@ -106,7 +106,7 @@ pub enum ConfigError {
 fn why_unscheduled(fault: Fault) -> &'static str {
     match fault {
         Fault::PowerFailure => "no rule can inject; crash all nodes instead",
-        Fault::OldDisk => "only the untimed runs of a sweep can inject",
+        Fault::OldDisk => "only the asynchronous runs of a sweep can inject",
         _ => "is a continuous fault and cannot be scheduled",
     }
 }

@@ -40,7 +40,7 @@ impl<N: Node> SpanBuilder<'_, N> {
         let incarnation = earlier_boots + 1;
         let trace = self.find_or_begin_trace(TraceKey::plain(
             RootOwner::Node(node),
-            format!("life {incarnation} of {node}"),
+            format!("incarnation {incarnation} of {node}"),
         ));
         self.incarnations.insert(node, (incarnation, Some(trace)));
         self.add_local_step(trace, node, "boot".to_owned())

@@ -178,7 +178,7 @@ fn a_crash_ends_what_the_node_was_doing() {
     for seed in 1..=5 {
         let steps = simulate(seed);
         let spans = spans_of(seed, &steps);
-        let incarnations: Vec<&Span> = traces_titled(&spans, "life ")
+        let incarnations: Vec<&Span> = traces_titled(&spans, "incarnation ")
             .map(|trace| &trace.spans[0])
             .filter(|root| root.error.as_deref() == Some("crashed"))
             .collect();

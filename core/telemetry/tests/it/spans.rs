@@ -165,7 +165,7 @@ fn a_run_can_be_exported_in_stretches() {
     // A trace titled `life …` covers a node from boot to crash.
     let incarnations = |spans: &Spans| {
         let messages = spans.traces.iter().filter(|trace| !trace.is_summary());
-        messages.map(title).filter(|title| title.starts_with("life ")).collect::<Vec<_>>()
+        messages.map(title).filter(|title| title.starts_with("incarnation ")).collect::<Vec<_>>()
     };
     let some = incarnations(&spans);
     let every = incarnations(&spans_of(2, &steps));

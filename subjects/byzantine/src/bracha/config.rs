@@ -42,7 +42,7 @@ impl Config {
     /// Describes the invalid setting.
     pub fn validate(&self) -> Result<(), String> {
         match self {
-            Config { nodes: 0..4, .. } => Err("it takes at least 4 nodes to tolerate a liar".into()),
+            Config { nodes: 0..4, .. } => Err("it takes at least 4 nodes to tolerate a Byzantine one".into()),
             Config { window: 0, .. } => Err("window must be at least 1".into()),
             _ if self.resend_interval.is_zero() => Err("resend_interval must be above 0".into()),
             _ => Ok(()),

@@ -88,7 +88,9 @@ impl Config {
     pub fn validate(&self) -> Result<(), String> {
         let Config { replicas, checkpoint_every, window, .. } = *self;
         if replicas < 4 {
-            return Err(format!("{replicas} replicas tolerate no liar; PBFT needs four, and the gateway"));
+            return Err(format!(
+                "{replicas} replicas tolerate no Byzantine one; PBFT needs four, and the gateway"
+            ));
         }
 
         let counts = [

@@ -60,7 +60,7 @@ pub fn judge(words: Vec<OsString>) -> Result<(), String> {
         _ => &[],
     };
     let Some((_, judge)) = parts.iter().find(|(name, _)| *name == part && !trial.command.is_empty()) else {
-        return Err(format!("the judge has no part {part:?} of {lab:?}, or was given no program"));
+        return Err(format!("the grader has no part {part:?} of {lab:?}, or was given no program"));
     };
     thread::spawn(|| {
         thread::sleep(Duration::from_secs(60 * MAX_MINUTES));

@@ -21,7 +21,7 @@ use crate::{
 /// The attacks of a part stop after this many messages and timers. The labs' solutions need about half.
 const MAX_STEPS: u64 = 120_000;
 
-const RULES_FOR_MESSAGES: &str = "the judge cannot run its fault schedules with these nodes. It let only \
+const RULES_FOR_MESSAGES: &str = "the grader cannot run its fault schedules with these nodes. It let only \
     the timers of n0 fire, and did not see n0 win an election and commit a write.\n\
     Check the handout's two rules for fault schedules. Use different message types for a leader and for a \
     candidate. If you reply to a message of another node, reply in the step that receives it.";
@@ -80,7 +80,7 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
         if let Some(why) = unreached {
             trial.note(format!(
                 "{}: this rule was not checked with {} nodes, which costs no points: {}\n\
-                 The judge could not complete its schedule: {why}",
+                 The grader could not complete its schedule: {why}",
                 trial.part, schedule.size, schedule.rule
             ));
         }

@@ -226,7 +226,7 @@ impl Report {
         if let Some([file, film]) = self.files.get(index..index + 2) {
             lines.push(String::new());
             lines.push(format!("  {} replay {}", program(), shell_quote(&file.display().to_string())));
-            lines.push(format!("  film: {}", film.display()));
+            lines.push(format!("  timeline: {}", film.display()));
         }
     }
 

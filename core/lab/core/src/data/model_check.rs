@@ -195,7 +195,8 @@ pub struct Sampled {
 
 impl fmt::Display for Sampled {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let untimed = format!("{} steps of untimed runs under the fault model", grouped(self.untimed_steps));
+        let untimed =
+            format!("{} steps of asynchronous runs under the fault model", grouped(self.untimed_steps));
         let walks = format!("{} steps of random walks within the budget", grouped(self.walk_steps));
         match (self.untimed_steps, self.walk_steps) {
             (0, 0) => f.write_str("nothing"),

@@ -22,7 +22,7 @@ impl Options {
         let mut notes = Vec::new();
         if let Some(why) = self.why_untimed_runs_are_skipped(subject) {
             let search = if self.has_search_settings() { ", and with them the guided search" } else { "" };
-            notes.push(format!("the untimed runs are skipped{search}, because {why}"));
+            notes.push(format!("the asynchronous runs are skipped{search}, because {why}"));
         }
         notes.extend(self.old_disk_note(subject));
 
@@ -67,7 +67,7 @@ impl Options {
         // A note is needed only if the other untimed runs are skipped.
         let are_others_skipped = self.why_untimed_runs_are_skipped(subject).is_some();
         are_others_skipped.then(|| {
-            "the untimed runs with an old disk are still made; they draw their own settings, crashes and delays".to_owned()
+            "the asynchronous runs with an old disk are still made; they draw their own settings, crashes and delays".to_owned()
         })
     }
 

@@ -290,7 +290,10 @@ pub(super) fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), Strin
         type NoInvariants = ();
         let model_after_earlier_steps = cluster::<A, NoInvariants>(played.clone());
         if let Some(why) = model_after_earlier_steps.why_impossible(step) {
-            return Err(format!("step {number} of the opening, {}, cannot happen: {why}", readable(step)));
+            return Err(format!(
+                "step {number} of the scripted prefix, {}, cannot happen: {why}",
+                readable(step)
+            ));
         }
         played.opening.push(step.clone());
     }

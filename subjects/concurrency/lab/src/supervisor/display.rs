@@ -6,7 +6,7 @@ use crate::film::{Rank, Role, Row};
 
 pub(super) fn describe(event: &ProcessEvent) -> Note {
     match *event {
-        ProcessEvent::Spawned { pid, .. } => note!("begins life {}", pid.life).implied(),
+        ProcessEvent::Spawned { pid, .. } => note!("begins incarnation {}", pid.life).implied(),
         ProcessEvent::Ready { pid } => note!("runs as {pid}").major_if(pid.life > 1).answers("started"),
         ProcessEvent::Refused { orphan, .. } => {
             note!("cannot start: the ORPHAN {orphan} still runs").refuses("an orphan still runs").major()
@@ -53,7 +53,7 @@ pub(super) fn role(_: NodeId, view: &View) -> Role {
         Phase::Running if view.is_supervisor => Role::new("supervisor", Rank::Leads),
         Phase::Running => Role::new("worker", Rank::Plain),
     };
-    role.of(format!("life {}", view.life))
+    role.of(format!("incarnation {}", view.life))
 }
 
 /// Returns the table that shows the node's state: its pid and, for a supervisor, its children and recent

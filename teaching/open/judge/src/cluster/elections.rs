@@ -95,7 +95,7 @@ impl Cluster<'_, '_> {
     pub(crate) fn stand(&mut self, node: usize, voters: &[usize]) -> Reached<Vec<Held>> {
         if !self.profile.keeps_terms {
             return Err(format!(
-                "it needs n{node} to be a candidate in a particular term, but the judge found no way to \
+                "it needs n{node} to be a candidate in a particular term, but the grader found no way to \
                  make a node win its first election"
             ));
         }
@@ -160,7 +160,7 @@ impl Cluster<'_, '_> {
 
     /// Has a node stand for election until it leads.
     pub(crate) fn elect(&mut self, node: usize, voters: &[usize]) -> Reached {
-        self.note(&format!("the judge lets n{node} time out, and ask {} for votes", names(voters)));
+        self.note(&format!("the grader lets n{node} time out, and ask {} for votes", names(voters)));
         let mut elected = self.elect_at_once(node, voters);
         // Only the first attempt has points, so that an attack does not change the numbers of the later ones.
         for _ in 1..CAMPAIGNS {
