@@ -7,6 +7,21 @@
 //!
 //! Crates are named here without `synod-`: `raft-lab` is the package `synod-raft-lab`, in the folder
 //! `raft/lab`.
+//!
+//! # Why the crates are divided this way
+//!
+//! - Sessions, quorums and `by_hand` are in `protocol`, because a crate for each would add a dependency to
+//!   every algorithm. `StateMachine::interferes` serves only CRAQ, but elsewhere it would need a wrapper
+//!   around every application.
+//! - `linearizability` only re-exports. `isolation` calls the search, so holding both would form a cycle.
+//! - `mapreduce-files` depends on an algorithm, because it must know what a map task is. Inside `lab` it
+//!   would build with every algorithm.
+//! - `byzantine` needs `sha2` and `serde_json`. A Byzantine node may look for collisions, and signed digests
+//!   stay on disk, while Rust's `Hash` changes between compilers.
+//! - `raft` needs `serde_json`, because its messages are generic only over the command, so a snapshot travels
+//!   as text. A snapshot holds a user's state, so `raft` reads it back with `protocol-codec` before using it.
+//! - basic-raft is in an adapter crate, because it imports the same prelude as a user's algorithm, and that
+//!   includes the harnesses.
 use serde::Deserialize;
 use synod_tests_child::Program;
 

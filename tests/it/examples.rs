@@ -1,4 +1,15 @@
 //! No code in a page goes stale unnoticed: a block of Rust is compiled, or quotes a file that is.
+//!
+//! | the block | what checks it |
+//! |---|---|
+//! | is in a page that a `lib.rs` includes in its docs | `cargo test` runs it as a doctest |
+//! | begins with `// PATH`, or follows `<!-- quotes PATH -->` | a test below compares it with that file |
+//! | follows `<!-- generated: listing … -->` in the course | `synod learn --check`, in the slow tests |
+//! | follows `<!-- writes FILE -->` or `<!-- appends to FILE -->` in the tutorial | a weekly test builds it |
+//! | is listed in [`FRAGMENTS`] | nothing |
+//!
+//! For an example that no test or program has, write a function that only has to compile, as in
+//! `examples/bank/tests/slow/manual.rs`, and quote it.
 use crate::{
     files::{File, check_repository, fails, passes, read},
     markdown::{Block, Page},

@@ -1,4 +1,4 @@
-//! The command line of `cargo x`.
+//! The command line of `cargo x`. It is parsed without `clap`, because this program must build at once.
 use crate::ci::{SCHEDULED_STEPS, STEPS, Step};
 
 #[derive(Debug)]

@@ -1,4 +1,7 @@
 //! The steps of CI. None of them changes a file of the repository.
+//!
+//! A new step should take its programs from [`built_for_tests`], and choose no features of its own, because
+//! each further set compiles the crates again.
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};

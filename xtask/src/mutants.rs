@@ -2,7 +2,12 @@
 //! detectors to catch it.
 //!
 //! A detector is a sweep of simulated seeds, a model check, or a named test. A mutant's detectors are tried
-//! in order until one catches it. `Bench` owns the copy, and builds and runs them.
+//! in order until one catches it. `Bench` owns the copy, and builds and runs them. A mutant that does not
+//! compile is an error, and so is a detector that reaches its time limit.
+//!
+//! Planted bugs stay outside the code and the specs, where people read the algorithm. They are edits to a
+//! copy, or definitions that a cfg replaces. The copy has its own target directory, so that a mutant never
+//! passes for a fresh build of the real code.
 use std::{io::Write, path::Path};
 
 use anyhow::{Result, ensure};

@@ -16,31 +16,37 @@ struct File {
     mutant: Vec<Mutant>,
 }
 
+/// One `[[mutant]]`. `cargo test` checks that its fragments and its named test still exist.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Mutant {
     pub name: String,
     /// A one-line description of the bug.
     pub(super) what: String,
+    /// The optional key `source` says where the bug is known from.
     #[serde(rename = "source")]
     _source: Option<String>,
     /// The name of the file is the default.
     #[serde(default)]
     pub(super) algorithm: String,
     caught_by: Vec<Kind>,
-    /// Whether the mutant may be in the sample that CI runs.
+    /// Whether the mutant may be in the sample that CI runs, with its `test` as the detector. Set this only
+    /// if that test catches it deterministically in seconds, and its crate builds quickly.
     #[serde(default)]
     pub(super) in_ci: bool,
-    /// The model checker's configuration, for the detector `check`.
+    /// The model checker's configuration, for the detector `check`. `--unreduced` must find the same depth
+    /// and goals there.
     scope: Option<String>,
+    /// `"PACKAGE NAME"`, with the test's full name. It is a unit test if a module in that name is called
+    /// `tests`, and otherwise a test of the binary `it`.
     test: Option<String>,
-    /// The `NAME=VALUE` settings of the sweep that catches it.
+    /// The `NAME=VALUE` settings of the sweep that catches it, for a bug that needs a rarely sampled cluster.
     #[serde(default)]
     pub(super) set: Vec<String>,
     /// Whether a sweep may catch it with a counterexample that depends on timing.
     #[serde(default)]
     pub(super) timed: bool,
-    /// The longest counterexample that a model check may report.
+    /// The most actions that the counterexample of a model check may have. The default is 15.
     pub(super) most_actions: Option<u64>,
     /// With `false`, the model checker's counterexample need not be replayable.
     pub(super) replays: Option<bool>,
