@@ -9,6 +9,9 @@
 //! converge get a minute for it. A Byzantine twin talks to a third of the other nodes that may lie, and no
 //! fault kills it. It rules out `--record`, and the faults of `changes`, `mistakes` and `machine`. With Raft,
 //! the mistake `old-disk` includes a partition, which `--record` leaves out.
+//!
+//! Faults hit mostly the leader. A crash loses or tears unsynced writes, as a power failure does. No
+//! acknowledged change of members may be lost either.
 use std::{
     collections::BTreeMap,
     ops::Range,

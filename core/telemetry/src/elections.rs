@@ -16,6 +16,10 @@
 //! traces read alike. `history` collects them from all steps of a simulated run, with its `faults`, and
 //! `changes` divides that history into traces. A real node sees only its own steps, and does both in
 //! `real/elections.rs`.
+//!
+//! The last contact is the old leader's last message to the winner, or to the follower that completed its
+//! majority. An election timeout begins at the timer's last restart. A campaign counts each yes that arrived
+//! in time.
 pub(crate) mod requests;
 pub(crate) mod campaign;
 pub(crate) mod tenure;
