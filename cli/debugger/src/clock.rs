@@ -7,6 +7,12 @@
 //! The nodes read `now + skipped`. A timer must never fire before its time, so the clock skips ahead when the
 //! user fires one. Commands and due times count in `now`, which makes all that is pending late by the skip,
 //! and keeps the meaning of a later `until`.
+//!
+//! Actions at the same time are a nanosecond apart, so that checkers see their order. An export ends with its
+//! last action.
+//!
+//! If an algorithm bounds the error of its clocks, as Spanner does, the time starts at that bound. Odd nodes
+//! are then ahead by the bound, and even nodes are behind.
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use synod_lab_core::stage::live::{Cluster, Content, Timer};

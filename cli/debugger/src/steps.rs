@@ -3,6 +3,9 @@
 //!
 //! An action causes a few steps. A list of actions is cut after the one that causes the step. A timed run has
 //! no actions, so its first steps are converted.
+//!
+//! A timeline has digests of the first 20,000 steps of a simulated run, which show whether the code has
+//! changed. One from `synod trace --html` can be continued only if a new run repeats the trace's first 4 MB.
 use synod_lab_core::{Counterexample, Subject, counterexample::Schedule, stage::AutoSteps};
 
 use crate::MAX_ACTIONS;

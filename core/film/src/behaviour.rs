@@ -3,6 +3,10 @@
 //!
 //! Each node has a lane, and the last lane is for the shared variables. An action becomes one `Kind::Action`
 //! step, followed by a `Kind::Changed` step for each other lane whose state it changed.
+//!
+//! A set of nodes, such as `voted`, is a flag in each lane if only actions that name a node add or remove it,
+//! and its name does not begin like that of a shared variable (`tmPrepared` beside `tmState`). An action is
+//! in the lane of its first argument that changes. The page writes sets and sequences alike, as lists.
 use serde_json::{Value, value::to_raw_value};
 use synod_telemetry::trace_file::Header;
 

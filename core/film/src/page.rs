@@ -1,4 +1,7 @@
 //! The page around the data: one file, which loads nothing.
+//!
+//! A table of a state shows 100 items of a list, and 2,000 characters of a field. A timeline has the picture
+//! of the cluster for up to 36 nodes.
 use std::io::{self, Write};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};

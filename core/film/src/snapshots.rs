@@ -3,6 +3,9 @@
 //!
 //! Only an algorithm knows where its nodes record their states, so a timeline without an [`Interpreter`] has
 //! no such lines.
+//!
+//! An arrow ends where its packet arrives. So a message that a link holds back can end before a snapshot's
+//! line, although it belongs after it.
 use std::collections::{BTreeMap, HashMap};
 
 use crate::{
