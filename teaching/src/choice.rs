@@ -1,5 +1,9 @@
 //! Chooses the file of a hand-in that is graded: the one that the student's `cargo test` builds, if there is
 //! a project, and otherwise the one whose name fits best.
+//!
+//! Without a project, the order is any `src/solution.rs`, any `solution.rs`, a Rust file with `solution` in
+//! its name, and any Rust file but `lib.rs`, `lab.rs` and `build.rs`. A lab's TLA+ module is found in the
+//! same way. The choice is also ambiguous if the first file is the starter code and another differs.
 use std::path::Path;
 
 use toml::Table;

@@ -1,4 +1,7 @@
 //! Grades as text for people, and as files for other programs.
+//!
+//! In CSV, notes are separated by semicolons, and text that a spreadsheet would run as a formula gets a
+//! leading `'`.
 use clap::ValueEnum;
 use serde_json::json;
 

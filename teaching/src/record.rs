@@ -2,6 +2,14 @@
 //!
 //! Some checks of a lab run the student's functions in fixed, randomly generated states, and compare the
 //! results with this recording of the reference solution.
+//!
+//! A scenario runs in a thousand states. It notes a fact with `case.rule(…)` if safety or progress depends on
+//! it, and with `case.detail(…)` if a difference is harmless. The rules give 10 points and the details 5, so
+//! that a detail costs less than any bug. A fact must have the same value for every correct solution, and one
+//! that only one side notes is not compared.
+//!
+//! Generate only states that can occur. If a solution may choose what it stores, reach the state through its
+//! own handlers.
 use std::{fs, process::Command};
 
 use crate::{

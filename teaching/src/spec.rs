@@ -1,7 +1,11 @@
 //! A lab in which the student writes a TLA+ module, and then repairs the given functions with its help.
 //!
-//! The lab's folder `spec/` has the module that the student starts from, our solution, and a cfg. The judge
-//! reads the student's module when it runs, so a change to the module compiles nothing.
+//! The lab's folder `spec/` has the module that the student starts from, `solution.tla`, and `model.cfg`. The
+//! judge reads the student's module when it runs, so a change to the module compiles nothing.
+//!
+//! `check` turns each `== TODO` of `starter.tla` into `== TRUE` for its empty solution, and `mutate` changes
+//! only the functions. The checker runs in the project's folder, and can also use `synod-tla` and `tempfile`.
+//! Students can read it, so keep the solution's formulas out of it.
 use serde::Deserialize;
 
 use crate::{Bodies, Checkout, Lab, Mistake, Result, checkout::COURSES, source::edited};

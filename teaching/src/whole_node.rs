@@ -4,6 +4,11 @@
 //! The lab's `reference/lib.rs` is the given crate, which the student's file knows as `synod`. The folder
 //! `node/` has the file that the student starts from, our solution, and the program that runs the student's
 //! node as `synod` runs its own algorithms.
+//!
+//! `starter.rs` and `solution.rs` both define `Server`, and mistakes edit the latter. The checker's module
+//! `shared` is `teaching/whole-node/`, which erases the student's types so that the checker is compiled once.
+//! It imports the view, the events and the invariants from `algorithm.rs`. `mutate` leaves such a lab out, so
+//! test it with solutions of other designs.
 use crate::{Bodies, Checkout, Lab, Result, source::edited};
 
 /// The subfolder of the lab that has these files.

@@ -3,6 +3,8 @@
 //!
 //! A mutant must lose a part with the public seed, so that its grade does not depend on the secret. An
 //! equivalent one must keep all points.
+//!
+//! The lists are model-written. A crash does not count as catching a mutant.
 use serde::Deserialize;
 
 use super::{FOLDER, Grader, edited_sources, is_a_crash};

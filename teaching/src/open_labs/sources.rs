@@ -1,4 +1,8 @@
 //! The files of a node, in memory.
+//!
+//! A lab's folder has `lab.toml`, `handout.md`, and solutions in `python/`, `go/` and `rust/` that replace
+//! files of `empty/`. Mistakes edit the Python solution, and `check` fails if a solution gets a note.
+//! `teaching/open/judge` has a function for each part, which must ask for progress itself.
 use std::{collections::BTreeMap, fs, path::Path};
 
 use super::{Language, MARK};
