@@ -1,7 +1,21 @@
 //! Runs a stateright [`Actor`] as a node, so that it gets sweeps, model checks, diagrams and spans.
 //!
-//! Implement [`Actors`], and test [`ActorNode`] as an algorithm. `docs/stateright.md` has an example, and says
-//! what the adapter maps and what it refuses.
+//! Implement [`Actors`], and test [`ActorNode`] as an algorithm. `docs/stateright.md` has an example.
+//!
+//! # What is mapped
+//!
+//! - The server `Id(0)` is the node n1. A message to an `Id` that is neither a server nor a client fails the
+//!   test, so number the servers from 0.
+//! - Synod's clients have the ids from `Id(1001)` on. c1 calls n1 first, c2 calls n2, and each moves to the
+//!   next server with every call. A model check tries no other servers.
+//! - A request is delivered until it has had an effect, and never after that. So a crash may leave a call
+//!   unanswered.
+//! - A message to a client is the response, if `answers` accepts it for the client's open call. Any other is
+//!   dropped.
+//! - `set_timer` sets a timer, and `model_timeout()` lasts 50 to 150 ms. `choose_random` sets a timer of that
+//!   length, which then chooses. In a model check, it uses one of the budget's `timers`.
+//! - `save` is a write to disk, and a crash may fall between two commands.
+//! - Timelines, spans and the guided search see only [`Actors::view`] of the state.
 use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet},

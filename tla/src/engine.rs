@@ -25,6 +25,13 @@ use crate::{Model, Options, Outcome, SpecDir, TlaError};
 ///
 /// It trusts the lines of Synod's own specs, which TLC checks too. In an edited copy, only a changed line can
 /// be refused for comparing different types, or for an error inside a quantifier.
+///
+/// # When TLC takes over
+///
+/// If no engine is named and TLC is installed, it takes over a module that the built-in engine refuses, and a
+/// model that reaches the memory limit. With a liveness property, TLC may need far fewer states, so it takes
+/// over at a million. But if such a cfg also has a `SYMMETRY` or a `VIEW`, TLC does not take over because of
+/// size. The switch never depends on elapsed time, so each run uses the same engine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Engine {

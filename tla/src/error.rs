@@ -47,6 +47,15 @@ pub enum TlaError {
         distinct: u64,
     },
     /// No violation was found, but the check leaves a part of the question open.
+    ///
+    /// These are the cases. In the first four, a violation that was found still counts.
+    ///
+    /// - Nothing could have failed, because there is nothing to check or no initial state.
+    /// - The spec uses `RandomElement` or `RandomSubset`, so only one sample was checked.
+    /// - There is no fair behaviour within the constraints, so any liveness property would hold.
+    /// - TLC has stopped early, as after `TLCSet("exit", TRUE)`.
+    /// - TLC has checked liveness under a `SYMMETRY` or a `VIEW`.
+    /// - A Toolbox model's copy of the spec differs from the original, or a PlusCal translation may be stale.
     #[error("{}: there is no verdict, because {why}", .path.display())]
     Inconclusive {
         /// The module or the cfg that is the cause.

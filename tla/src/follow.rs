@@ -7,6 +7,31 @@
 //!
 //! An event is a JSON object with an `action` and a `node`, and optionally the message `m` that it handles
 //! and the node's recorded state `post`. The pseudo-action `Receive` only checks that `m` was sent.
+//!
+//! If you write a trace by hand, note that a trace spec ignores unknown fields of a record, so a misspelt
+//! `post` is not compared. A message `m` must have exactly the spec's fields; `RaftReads.tla` adds `round` to
+//! `AppendEntries` and its reply. An exported audit failure is an action `Breach`, which no spec allows.
+//!
+//! # What Synod's trace specs leave out
+//!
+//! - Unhandled messages, redirects, refusals, Raft's responses to membership changes and transfers, and the
+//!   bytes of a snapshot are not compared.
+//! - A chain's transfer in pieces is only in the trace specs, so no model checks it. The state that it leaves
+//!   is compared with the committed updates.
+//! - The specs model reads of one key, so a recording in which a client lists keys is refused.
+//! - The coordinator's runs are validated as a log of its calls to the databases, with `Decide` unlogged.
+//!   They evict no entry, and copy no folder within a transaction.
+//! - Atomic commit is validated one call at a time, and only with the default settings. CRDTs are not
+//!   validated with `node.replication=op`.
+//! - The results of `basic-raft` and PBFT, and the requests in PBFT's batches, are left to the
+//!   linearizability check.
+//! - Raft is not validated while a replaced disk runs beside its replacement. The spec lets a late reply of a
+//!   lost disk count or be dropped, and an admission be a no-op, so only sweeps check fencing. If no earlier
+//!   entry names the members, an admission's voters are checked only in the node's view.
+//! - Multi-Paxos's pings and leases, the contents of Dynamo's hash trees, a stream's acknowledgements, and a
+//!   supervisor's mailboxes and replies are not compared.
+//! - If a follower of Multi-Paxos executes slots in several steps, only its next snapshot is compared.
+//! - `ChandyLamportTrace` models only money, so a token counts as 1.
 use std::{collections::HashMap, sync::mpsc::channel, thread};
 
 use serde_json::{Value as Json, json};

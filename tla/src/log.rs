@@ -94,6 +94,16 @@ mod verdict;
 /// A line that does not fit is "not checked" if that may depend on a `CHOOSE` with several candidates, or
 /// after an evaluation error in some of the possible states. A `CHOOSE x \in S : TRUE` that only orders a
 /// recursive sum, product, union, intersection, minimum or maximum causes no such doubt.
+///
+/// A rejection is not checked either if it may depend on an endless unlogged action, such as `Tick`. A line
+/// that fails only by its shape, such as `"Leader"` for `"leader"`, is an input error, whose message names
+/// the option to pass.
+///
+/// # Limits
+/// - A line can give the parameters of an action, but not a name that an `\E` within the action binds. Calls
+///   within a `RECURSIVE` action are not seen.
+/// - A single log without unlogged actions is streamed, and others are held in memory. A set that gains a
+///   message in each step makes the time quadratic.
 pub fn validate_log(
     module: &Module,
     log: impl Read + Send,
@@ -120,6 +130,11 @@ pub fn validate_log(
 /// The interleaving satisfies the invariants and action properties. But the verdict on a property is `Holds`
 /// only if all interleavings were few enough to check. A search that reaches its limit gives a report with
 /// the status `NotChecked`.
+/// That limit is 1 GiB, or an amount of work that grows with the allowed number of states.
+///
+/// A rejection shows the longest interleaving that was found, and why the next line of each log does not fit
+/// there. Most of those lines only wait for a message of the faulty process, so the headline names one that
+/// does not. A wrong message whose content is not logged shows only at its receiver.
 ///
 /// # Errors
 /// As for [`validate_log`]. An error in a line of one of several logs is a [`LogError::InLog`].

@@ -7,6 +7,10 @@
 //!
 //! It also runs for an algorithm with options. A line break within an expression counts as an edit, and a
 //! translation made with `-debug` or `-version 1.4` may be called stale.
+//!
+//! If only the algorithm has changed, there is no verdict, and the exit code is 2. If only the translation
+//! has changed, there is a warning. If the translator must run, and `TLA2TOOLS_JAR` is missing or the result
+//! differs, the check is inconclusive.
 mod tokens;
 mod parse;
 mod print;

@@ -153,6 +153,10 @@ impl SpecTest {
 
     /// Takes only the counterexample of this report. Then [`run`](Self::run) succeeds if the code follows it
     /// to its last state.
+    ///
+    /// The report comes from [`Module::check`]. `Ok` means that the code reaches the witness, or has the
+    /// spec's bug. [`TestError::Diverged`] means that it took another result that the spec allows. The loop
+    /// of a liveness counterexample is taken once.
     pub fn replay(self, report: &Report) -> Self {
         SpecTest { replay: Some(report.clone()), ..self }
     }

@@ -21,6 +21,8 @@
 //!
 //! A search that a user runs in stateright cannot start again. If its model has a watch or a user's property,
 //! it skips only after a complete search of this crate's own has shown that sound.
+//!
+//! The tests compare the reduced search with the unreduced one on every pinned scope of up to 200,000 states.
 use std::{
     iter,
     sync::atomic::{AtomicBool, Ordering::Relaxed},

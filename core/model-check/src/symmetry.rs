@@ -7,6 +7,9 @@
 //!
 //! Only the permutations that leave the initial state unchanged are used. After an opening that elects n1,
 //! the others would merge hardly any states.
+//!
+//! Breadth-first search uses a symmetry for up to five nodes, and starts again without it if it is false, as
+//! when the higher id wins. `--engine dfs --symmetry` takes seven nodes, and refuses a false symmetry.
 use std::{
     hash::{Hash, Hasher},
     sync::{Arc, OnceLock, atomic::Ordering::Relaxed},

@@ -3,6 +3,9 @@
 //!
 //! The checker shows it each step of a node as a [`Moment`], and it marks the goals that the step reached in
 //! [`Seen`].
+//!
+//! A counterexample to `Watch::settled` cannot be replayed, and one with a synchronous network (`Scope::due`)
+//! is not shrunk.
 use synod_protocol::{Effect, Input, Node, NodeId, Shared, Value, Violation, liars::Liars};
 
 use crate::{Budget, Call, GoalResult, server::Server};

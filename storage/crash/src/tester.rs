@@ -19,6 +19,10 @@ const SHRINK_OPS: usize = 40;
 const NO_SEEDS: &str = "the range of seeds is empty, so nothing would be tested: give one such as 0..10";
 
 /// The settings of a crash test.
+///
+/// During the recovery from a power failure, the power fails again at every change. During that from another
+/// fault, it fails at one random change. After an I/O error, the store is reopened if it keeps refusing.
+/// After each fault, the recovered store also finishes the workload, and the power fails once more.
 #[derive(Clone, Debug)]
 pub struct Tester {
     /// The length of each generated workload. The time of a seed grows with its square.

@@ -5,7 +5,8 @@
 //! operators, and they rest on the module `Primitives`, which `primitives` translates. Their names are in
 //! angle brackets, as in `<Folds>`, so a user's file never takes the place of one that they import.
 //!
-//! - The community modules are those of the commit `a8068a4`.
+//! - The community modules are `SequencesExt`, `FiniteSetsExt`, `Functions`, `Folds`, `BagsExt`, `Bitwise`,
+//!   `Graphs`, `UndirectedGraphs` and `Relation`, as of the commit `a8068a4`.
 //! - `TLC` lacks `TLCSet`, `JavaTime` and `Any`. `TLCGet` takes only `"level"`, which is 1 in an initial
 //!   state, and `ToString` only a number, a Boolean or a model value. `RandomElement` picks the same elements
 //!   in each run, and other ones than TLC; in a simulation, those of actions follow the seed.

@@ -4,6 +4,14 @@
 //! order. A run's actions are `(step number, action)` pairs. A node's view is the part of its state that
 //! traces record, and its records are its writes to disk. An early send is a message that leaves before those
 //! writes are synced.
+//!
+//! `synod conform` exits with 0 for an accepted run, and with 1 for a rejected one. The code is 3 if the
+//! trace has no action, has gaps that cannot be filled, or needs too much memory. It is 2 if the file is no
+//! trace or its algorithm has no spec, and 10 if it is unreadable or has unsupported settings.
+//!
+//! Gaps cannot be filled if the file was edited, or other code recorded it. The steps before the first gap
+//! can then be rejected, but the run cannot be accepted. A trace does not mark its end, so one that was cut
+//! between two lines passes as a shorter run.
 use std::{collections::BTreeSet, time::Duration};
 
 use serde_json::{Value as Json, json};

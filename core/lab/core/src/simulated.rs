@@ -294,6 +294,13 @@ pub trait Simulated: Algorithm {
     // These members serve an algorithm that tolerates nodes that lie.
 
     /// Says how many nodes may be Byzantine, and which never are. If any are tolerated, sweeps inject them.
+    ///
+    /// Invariants and convergence then see only correct nodes, but assertions count in all nodes. The
+    /// consistency model is checked as always, and Confirmed Reads is not. With an even seed, Byzantine nodes
+    /// stop sending once the faults end.
+    ///
+    /// Nodes and twins may number 32 together. Twins never hear each other, and replies to clients are not
+    /// mutated.
     fn byzantine(nodes: u32) -> Byzantine {
         let _ = nodes;
         Byzantine::default()

@@ -1,4 +1,7 @@
 //! `Call`, one entry in the history of a Maelstrom test: a client's request, its reply and its outcome.
+//!
+//! A second reply to a request is a warning. It is a violation if the two replies cannot both be true, and no
+//! fault explains that.
 use std::{fmt, sync::Arc, time::Duration};
 
 use serde_json::{Map, Value};

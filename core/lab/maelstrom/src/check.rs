@@ -10,6 +10,10 @@
 //!
 //! That recovery is one schedule, so a node that needs more rounds than it has is reported as wrong. Two
 //! replies to one request are compared only if the step that receives it sends both.
+//!
+//! A timer may expire at any moment. A crash may lose the latest records if no message that followed them has
+//! arrived. Sets, counters and logs must spread their values from every quiet state, within 2,000 rounds of
+//! timers.
 mod steps;
 mod clients;
 mod model;

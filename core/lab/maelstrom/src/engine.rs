@@ -2,6 +2,8 @@
 //!
 //! A run starts the nodes, waits for their replies to `init`, plays the plan, heals all faults, and makes the
 //! final reads.
+//!
+//! Other messages to a node wait until it has answered `init`, unless it writes to a service or a peer first.
 mod clients;
 mod faults;
 mod routing;

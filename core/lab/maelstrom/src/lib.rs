@@ -7,6 +7,22 @@
 //! programs and returns a [`Run`], and [`Test::judge`] checks the clients' calls. [`Test::investigate`] does
 //! all that, chooses the [`Mode`], and repeats and shrinks a failure. `docs/any-language.md` in Synod's
 //! repository is the guide.
+//!
+//! # Limits
+//!
+//! | what | limit |
+//! |---|---|
+//! | nodes, clients | 200 and 5,000 |
+//! | requests | 20,000 a second, and a million in all; 50,000 for sets |
+//! | output of all nodes | 100,000 messages or 1 GiB a second |
+//! | replies and undelivered messages | 3 GiB |
+//! | a node's log in virtual time | 32 MiB, and the last 16 KiB |
+//! | timers | 200,000 a virtual second; beyond that the test runs in real time |
+//! | a search for an order of calls | 60 s; then the verdict is unknown |
+//! | one step in stepped mode | 100,000 lines and 64 MiB |
+//!
+//! The services round numbers to 64 bits. Outside the mode `virtual`, a daemon that a node starts outlasts a
+//! kill and a run.
 #![warn(missing_docs)]
 
 // These modules describe a test.

@@ -2,6 +2,9 @@
 //!
 //! These are Maelstrom's services: `lin-kv` is linearizable, `seq-kv` is sequentially consistent, `lww-kv`
 //! has two last-write-wins replicas, and `lin-tso` hands out increasing timestamps.
+//!
+//! In `seq-kv`, a request that changes nothing may see any of the last 32 states that its node has not left
+//! behind. The replicas of `lww-kv` merge now and then.
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};

@@ -1,5 +1,27 @@
 //! Maelstrom's workloads. A `Workload` generates the clients' requests, and checks their history (`Call`s),
 //! adding errors to `Findings`.
+//!
+//! Each workload's module has its rules. The verdict is unknown if a type of request never succeeded, a final
+//! read failed, a node had no client, a fault never struck, or no request reached a node that `kill` had
+//! restarted.
+//!
+//! # Differences from Maelstrom
+//!
+//! This comparison comes from Maelstrom's documentation and source.
+//!
+//! | case | Maelstrom | Synod |
+//! |---|---|---|
+//! | One node's final read lacks a value | invalid only if it is the very last | invalid |
+//! | A wrong error 20 or 22 in `lin-kv` | ignored | invalid |
+//! | A first poll begins after the requested offset | valid | invalid |
+//! | A node answers no final read; no transaction reads another's write | may be valid | unknown |
+//! | Anomalies of registers | tries a few inferred orders | searches all orders of the writes |
+//! | A rightful error 20 or 22 | unavailable | served |
+//! | A reply has an extra field, `3.0` for an integer, or null for `msgs` | refused | warning |
+//! | A missing register is read as 0, or a counter is out of range | valid | invalid |
+//! | A commit is lost or invented, or an element of a set is invented | valid | invalid |
+//!
+//! As in Maelstrom, `read-committed` allows nodes that never exchange their writes.
 mod echo;
 mod unique_ids;
 mod set;

@@ -75,6 +75,9 @@ pub(super) fn shrink_time_limit() -> Option<Duration> {
 /// depends only on the seed, `search.steps` and `search.memory`. An interrupted search counts as a seed that
 /// was not run.
 ///
+/// By default, the seeds 400, 1400, … search with three nodes, and 900, 1900, … with five, each for up to a
+/// million steps. A search that reaches `search.steps` still finishes the walks that it has begun.
+///
 /// # Old disks
 ///
 /// A run boots at most one old disk, and replaces no disk after that. Diagrams call its process `old n2`,

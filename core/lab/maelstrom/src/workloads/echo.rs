@@ -1,4 +1,6 @@
 //! Generates and checks Maelstrom's `echo` workload, in which each request must come back with its payload.
+//!
+//! A node that was killed or paused may miss requests.
 use serde_json::json;
 
 use super::{Requests, Workload};

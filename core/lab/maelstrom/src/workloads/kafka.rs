@@ -4,6 +4,11 @@
 //! `assign` and `drain` are instructions to the client, which `Consumer` turns into real requests. To drain
 //! is to poll logs to their ends and list their commits, after all faults are healed. The engine calls
 //! `follow_up` after each reply, and `retry` periodically after the final polls.
+//!
+//! Offsets may have gaps, and a poll may stop early. Offsets and messages must match one to one. A poll must
+//! not skip, go back, or return a message that was refused or never sent. A client's sends must get rising
+//! offsets, and the final polls must have every acknowledged message. A list of committed offsets may be
+//! stale until the final reads, but never ahead of the commits.
 mod check;
 
 use std::collections::{BTreeSet, HashMap, HashSet};

@@ -1,4 +1,6 @@
 //! `broadcast` and `g-set`: every value that was acknowledged or read is in every final read.
+//!
+//! No read may have a value twice, or one that was refused or never added.
 use std::{collections::HashMap, time::Duration};
 
 use serde_json::{Value, json};
