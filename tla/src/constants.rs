@@ -6,6 +6,8 @@
 //!
 //! The test only reads the constants, and explores no state. The planted bugs and the pinned state counts
 //! show that a model uses its second element.
+//!
+//! It ignores bounds that are definitions, and no model has to raise two constants at once.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,

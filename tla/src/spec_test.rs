@@ -193,6 +193,9 @@ impl SpecTest {
     ///
     /// The files replace all earlier traces of the same cfg. Other files stay.
     ///
+    /// A function is written as a list if its keys are always `1..n`, as a record if they are always
+    /// identifiers and it is never empty, and otherwise as a `#map`.
+    ///
     /// # Errors
     /// The built-in engine cannot evaluate the model, or the model has no transition, or a file cannot be
     /// written.

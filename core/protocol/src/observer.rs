@@ -55,9 +55,6 @@ pub trait Observer<N: Node> {
     ///
     /// Override this in every observer that can skip a check. The lab asks about each property of the
     /// algorithm, also about those that other observers check; return `None` for them.
-    ///
-    /// For example, an observer that checks a lease stops when `step.fault_event(nodes)` reports a
-    /// `FaultKind::ClockJump` (from `synod::properties::fault`).
     fn not_checked(&self, property: &str) -> Option<String> {
         let _ = property;
         None

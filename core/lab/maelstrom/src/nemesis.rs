@@ -1,4 +1,15 @@
 //! Fault injection: the classes of faults, and single faults. Nodes are named by their index, from 0.
+//!
+//! In a `plan.json`, faults have these forms:
+//!
+//! | fault | argument |
+//! |---|---|
+//! | `{"cut": [0]}`, `{"kill": [0, 2]}`, `{"pause": [1]}` | the nodes that are cut off, killed or paused |
+//! | `{"one_way": [1]}` | the nodes that the others do not hear |
+//! | `{"ring": [2, 0, 3, 1]}` | an order of the nodes, in which each sees a different majority |
+//! | `{"loss": 20}`, `{"duplicate": 20}` | a percentage of the messages between nodes |
+//! | `{"delay": 300}` | the longest delay in milliseconds |
+//! | `{"clock": [1, 2500]}` | a node, and the milliseconds by which its clocks jump forward |
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{
