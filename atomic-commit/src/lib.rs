@@ -72,6 +72,16 @@
 //! no presumed commit. The members are fixed. No protocol survives a lost disk: the node would forget its
 //! votes, its decisions, and the transaction ids that it has used. Sessions do not expire; in Paxos Commit,
 //! an acceptor that misses a `Forget` keeps those votes.
+//!
+//! # Exactly-once calls
+//!
+//! In 2PC and 3PC, only a client's home node coordinates for it, and it has every response on disk. 2PC may
+//! run an unanswered call again under a new id. 3PC never does, because participants can commit without the
+//! home. In Paxos Commit, a transaction's id contains a digest of the request, so any node leads a retry to
+//! the same outcome.
+//!
+//! A request that reuses a call number gets the first response, or none. In Paxos Commit it can also take
+//! effect separately, or be mixed with the first if their 31-bit digests collide.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

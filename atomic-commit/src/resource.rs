@@ -45,6 +45,9 @@
 //!     }
 //! }
 //! ```
+//!
+//! A [`Manager`] presumes an abort for what its log has forgotten, so its resource must always be the same
+//! database. The specs cover its protocol, and only tests cover the recovery of a resource.
 use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};

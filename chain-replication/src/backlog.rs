@@ -10,6 +10,10 @@
 //! 3. A server that makes no progress must not stop the chain. The tail then gives the transfer up.
 //!
 //! To its predecessor, a tail that waits looks like a slow link, so the spec knows nothing of this.
+//!
+//! If the transfer stalls, clients wait for eight detection intervals, or up to 64 after repeated failures.
+//! Joining servers take turns, so one that cannot reach the tail blocks no other. A turn ends after eight
+//! checks without progress.
 use alloc::collections::VecDeque;
 use core::hash::Hash;
 

@@ -12,6 +12,8 @@
 //!    are unacknowledged, clients are told to try again. `backlog` bounds what a tail keeps beyond that.
 //!
 //! None of this decides what is committed, so the spec knows nothing of it.
+//!
+//! A server also redirects calls beyond 1,024 unacknowledged updates or waiting reads, or 16 MiB of reads.
 use alloc::{collections::VecDeque, sync::Arc, vec::Vec};
 use core::{hash::Hash, mem};
 

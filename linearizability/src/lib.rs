@@ -45,6 +45,22 @@
 //! ```
 //!
 //! [`transactions`] finds the isolation level of transactions on several objects.
+//!
+//! # Hard histories
+//!
+//! The problem is NP-complete, so some histories stay undecided:
+//!
+//! | type | is decided | may not be |
+//! |---|---|---|
+//! | counter | with a few small amounts | with many amounts and unanswered increments |
+//! | bank | if it is read often, with up to about 40 open or unanswered transfers; at once if a total is wrong | with more |
+//! | lock | with up to about 20 clients | if many clients share an owner, and get no answers |
+//! | set | with some dozen clients | if many whole reads overlap with many changes |
+//! | queue, stack | if values are unique | if they repeat |
+//!
+//! Appended texts that can be split in several ways are hard too, and so are clocks so coarse that most times
+//! are tied. Deletes that return counts slow the search, unless you pass `--ignore-write-results`. The
+//! counterexample of a bank, a lock or etcd may be all operations up to the wrong answer.
 #![warn(missing_docs)]
 
 pub use synod_linearizability_core::{

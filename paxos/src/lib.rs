@@ -80,6 +80,20 @@
 //! A server must keep its disk: one that comes back with an empty disk has forgotten its promises, votes and
 //! ballots, and two values may be chosen. Spares must be named at startup. Sessions do not expire, and a
 //! leader writes to its disk before it proposes, and not in parallel.
+//!
+//! # Slow disks, large states and slow links
+//!
+//! A leader stays even if an fsync takes longer than the election timeout. It steps down if its disk hangs
+//! for eight timeouts, so syncs above about a second need a longer `election_timeout`.
+//!
+//! The state machine's `snapshot` and `restore` should share data with the state. A snapshot has at most 4
+//! GiB, and its sender and receiver hold it in memory beside the state. The receiver is silent while it
+//! decodes and writes it. It catches up only if the transfer ends before clients have written as many bytes
+//! as the state holds.
+//!
+//! A long message travels in pieces of 64 KiB with pings between them, so that its receiver begins no ballot.
+//! A link must carry one piece within the shortest election timeout. Your own harness must cut the pieces, as
+//! `Node::KEEP_ALIVES` describes, or use an election timeout that is longer than any message takes.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

@@ -85,6 +85,18 @@
 //! # What is left out
 //!
 //! Witnesses, priorities in elections, and forwarding of writes. The state is held in memory.
+//!
+//! # The interfaces of other libraries
+//!
+//! The README compares the algorithms, and names the versions. "App" means that the application must provide
+//! the feature. All leave expiry by the leader's time to the application.
+//!
+//! | | Synod | etcd, raft-rs | openraft | hashicorp |
+//! |---|---|---|---|---|
+//! | reading the replica through a closure | yes | app | yes | app |
+//! | limit on the uncommitted log | yes | yes | by its channels | no |
+//! | notice of leadership | yes | in `Ready` | yes | yes |
+//! | waiting for a condition on the state | yes | app | on its metrics | app |
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

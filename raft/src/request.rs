@@ -1,4 +1,7 @@
 //! The requests that clients and operators send to a [`Server`](crate::Server), and the responses.
+//!
+//! In JSON, a request or response cannot hold a number beyond 64 bits, or look like one of Raft's own, such
+//! as `{"compact_log":5}` or `"members_changed"`. Binary formats and the typed client have neither limit.
 use alloc::{boxed::Box, vec::Vec};
 use core::fmt;
 

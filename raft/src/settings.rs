@@ -27,6 +27,8 @@ pub struct Settings {
     pub max_appends_in_flight: usize,
 
     /// The cluster's id. A snapshot with another id is ignored.
+    ///
+    /// Only snapshots carry this number, which is 0 by default, so the transport must keep clusters apart.
     #[serde(default)]
     pub cluster: u64,
     /// The other servers that may become members. Messages from unlisted nodes are ignored.
@@ -41,10 +43,14 @@ pub struct Settings {
     /// A leader whose disk hangs steps down after three quorum checks if the others commit without it, and
     /// after 4 × 2^`max_backoffs` if a voter has only stored more entries. A disk that hangs on a snapshot is
     /// noticed only after the next write. Until then the leader stays, and answers no reads.
+    ///
+    /// Without early sends, an fsync must be much shorter than the election timeout.
     #[serde(default)]
     pub send_early: bool,
     /// How often the election timeout may double while elections end without a leader. Above 0, a campaign
     /// also resends its requests once in each heartbeat interval.
+    ///
+    /// The doubled timeout must exceed two fsyncs. With the default of 3, one may take 600 ms.
     #[serde(default)]
     pub max_backoffs: u8,
 
@@ -74,6 +80,8 @@ pub struct Settings {
     #[serde(default)]
     pub follower_reads: bool,
     /// A session without a write expires after one to two times this. `None`: never.
+    ///
+    /// It expires later while there is no leader.
     pub session_timeout: Option<Duration>,
 
     /// A state of more bytes than this is copied and sent in pieces of this size, if its state machine can do

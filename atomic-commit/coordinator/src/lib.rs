@@ -18,6 +18,10 @@
 //! }
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! Runs are validated against `tla/atomic-commit/Coordinator.tla`, which has wrong addresses and old copies
+//! of the folder. Only tests cover standbys, acknowledgements, eviction, a copy within a transaction,
+//! `latest`, `accept_loss` and upgrades.
 #![warn(missing_docs)]
 use std::{
     collections::BTreeMap,

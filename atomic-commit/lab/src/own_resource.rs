@@ -17,6 +17,9 @@
 //! | Serializability | The resource has the outputs and the [data](Workload::data) of a copy that runs only the committed work, one transaction at a time, in the order of the commits. While nothing is prepared, it refuses only what that copy refuses. |
 //! | Workload Invariant | [`Workload::check`] passes whenever nothing is prepared. |
 //! | liveness, in sweeps | After the faults end, each call is answered and nothing stays prepared. |
+//!
+//! The resource must be deterministic. Model checks grow quickly, so use two transactions and `cargo test
+//! --release`.
 use std::{collections::BTreeMap, fmt::Debug, marker::PhantomData, time::Duration};
 
 use synod_atomic_commit::{

@@ -7,6 +7,9 @@
 //!
 //! `tla/linearizability` specifies the same search, and `linearizability/mutants/wgl.toml` has the bugs that
 //! this model must catch.
+//!
+//! The plain search is checked on every history with up to four calls, or three with equal times, and the
+//! fast search with one call fewer.
 use stateright::{Checker, Model, Property};
 use synod_linearizability::{self as linearizability, Options, Verdict, check_model, wgl};
 

@@ -21,6 +21,9 @@
 //! slots. The price is that a change takes α slots, and that phase 1 needs a quorum of every configuration of
 //! the window. A leader completes no slot of the former acceptors before it has won over the next ones; doing
 //! so would save a round trip where nearly all are replaced.
+//!
+//! A removed server still begins ballots, after a longer wait, because new members may not yet know that they
+//! are members.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,

@@ -1,5 +1,8 @@
 //! Joining and leaving. To the ring, a node that leaves is one that fails; the difference is that it hands
 //! over its keys.
+//!
+//! If `--timeout` ends the wait of `synod call` for the answer to `leave`, the command says whether the node
+//! has left the ring, and exits with 3.
 use synod_protocol::{Caller, NodeId};
 
 use crate::{Chord, ChordEvent, ChordMessage, Lookup, Pointers, Purpose, Record, Response, Spans, node::Out};

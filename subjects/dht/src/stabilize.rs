@@ -8,6 +8,10 @@
 //! 2. An adopted head lies before the old one, and brings its own list.
 //! 3. A dropped head is dead, so it is not in the base. The entry that fills the list is the next member of
 //!    the base.
+//!
+//! Deviation: a round goes on until no answer names a closer node, and after a dropped successor it asks the
+//! next one. Zave's round asks at most two nodes. The hints `Hurry` and `Absent` start a round early and
+//! spare a timeout, but no guarantee needs them.
 use core::iter;
 
 use synod_protocol::NodeId;

@@ -19,6 +19,16 @@
 //!
 //! Spatial distributions, connection limits and dormant death certificates are left out.
 //!
+//! The figures of the README match the paper's only if a useful cycle resets the counter, and if two sites
+//! that tell a third in the same cycle both count as useful. To measure the other variants, add these
+//! settings to the README's command:
+//!
+//! | settings | in the paper |
+//! |---|---|
+//! | `node.feedback=false`, `node.coin=true` | a residue of 20 % at k = 2, and 6.0 % at k = 3 (Table 2) |
+//! | `node.exchange=pull` | a residue of 0.058 % at k = 2 (Table 3) |
+//! | `node.k=1000`, so that no site loses interest | all sites know after log₂ n + ln n + O(1) ≈ 17 cycles |
+//!
 //! Section numbers in the source refer to Demers et al. (1987).
 mod config;
 pub use config::{Config, Exchange};

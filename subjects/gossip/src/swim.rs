@@ -23,6 +23,11 @@
 //!
 //! Lifeguard's local health multiplier and its nacks are left out.
 //!
+//! Deviations: a packet also carries the sender's status and any accusation against the receiver, because
+//! gossip ends and may have missed somebody. A founding member cannot tell a restart from its first boot, so
+//! it asks for no list. Instead, the acks of its first three pings name the founders that are gone, and any
+//! ack corrects a suspicion of a removed member.
+//!
 //! Section numbers in the source refer to the SWIM paper (Das et al. 2002).
 mod config;
 pub use config::Config;

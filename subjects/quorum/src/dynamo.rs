@@ -13,6 +13,10 @@
 //! Versions are joined and never overwritten, so every message that carries them may be lost, delayed or
 //! duplicated.
 //!
+//! A *writer* is the server, disk and epoch under which writes are counted: the context `n3.0.1:2` has seen
+//! two writes that n3 made on its disk 0 in its epoch 1. A *census* collects tombstones without a clock, by
+//! asking all servers which keys have had no value since an *era* began.
+//!
 //! Section numbers in the source refer to DeCandia et al. (2007).
 mod config;
 pub use config::Config;

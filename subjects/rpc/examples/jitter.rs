@@ -2,6 +2,10 @@
 //!
 //! 100 clients each want to update one row once. A client reads the row's version and then writes; the write
 //! fails if the version has changed, and the client backs off. A message takes 10 ± 2 ms.
+//!
+//! His simulator, `aws-samples/aws-arch-backoff-simulator`, needs 2,416 writes and 2.0 s without backoff,
+//! 1,848 and 63 s with exponential backoff, 812 and 6.7 s with equal jitter, 795 and 4.8 s with full jitter,
+//! and 1,007 and 4.5 s with decorrelated jitter.
 use std::{cmp::Reverse, collections::BinaryHeap, time::Duration};
 
 use synod_protocol::mix64;

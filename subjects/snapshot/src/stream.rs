@@ -24,6 +24,8 @@
 //!    log again from that offset. This is a new [`Attempt`], with new channels. Messages of earlier attempts
 //!    are dropped. With aligned barriers, the source sends a backlog in pieces, with a checkpoint after each.
 //! 5. **Clients see only what a checkpoint has**, so no count that they have read is ever undone.
+//!
+//! The checkpoints within a backlog let the stream advance between frequent crashes.
 mod config;
 pub use config::{Barriers, Config, Role};
 

@@ -23,6 +23,9 @@
 //! is the same as a crash. `subjects/transactions/spanner.md` has the guarantees, the figures and the deviations from
 //! the paper.
 //!
+//! A new leader of a group knows the prepared transactions with their locks, and the unfinished commit waits.
+//! Read locks are lost, so a transaction commits only if the lists that it read are unchanged.
+//!
 //! Section numbers in the source refer to the Spanner paper (Corbett et al. 2012).
 
 mod types;

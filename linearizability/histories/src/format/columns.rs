@@ -1,5 +1,19 @@
 //! Recognises the columns of a table of operations, such as a CSV file, by their common names. Names of times
 //! may say their unit: `start_ms`.
+//!
+//! | role | the column has |
+//! |---|---|
+//! | `client`, `op`, `key` | who called which operation on which object |
+//! | `value`, `output` | the argument and the result. Without `output`, a read has its result in `value`. Several columns may share a role if each row fills one |
+//! | `from`, `to`, `amount`, `owner`, `version` | further arguments. An empty `from` expects a missing key, as `put-if-absent` does. A `put` with a declared `from` is a `cas` |
+//! | `start`, `end`, `latency` | times, of which two suffice |
+//! | `status`, `code`, `error` | a word, a number or a message that says how the operation ended |
+//! | `ok`, `failed`, `timed-out`, `found` | true or false |
+//! | `type`, `time` | the kind and the time of an event, if calls and returns have rows of their own |
+//!
+//! A swap may have both values in one cell, as `[1,2]` or `1 -> 2`. A write may return `OK`, `true`, its
+//! value, or the same code everywhere. Writes that return the values of other writes are checked as
+//! `get-and-set`.
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Column {

@@ -9,6 +9,10 @@
 //! ignoring it merges separate objects and may produce a false violation.
 //! `History::read` cannot check a history, so it refuses a column that splits an object until the legend
 //! gives it a role.
+//!
+//! A split by node or request id would change the verdict of nearly any correct history. So a column is not
+//! tried as a key if no value repeats, it has fractions, half of the operations lack it, or its name says
+//! where or when an operation ran. A key of these kinds needs `--key`.
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use super::{

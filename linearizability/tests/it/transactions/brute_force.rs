@@ -3,6 +3,8 @@
 //! This oracle knows no dependencies and no cycles. As in Crooks et al. (PODC 2017), an order of commits gives
 //! a sequence of states, and a level says from which of them a transaction may read. A transaction of unknown
 //! outcome may be left out.
+//!
+//! It covers up to six transactions, at all twelve levels.
 use synod_linearizability::{
     Value,
     transactions::{Level, Model, Operation, Order, Status, Transaction, TransactionHistory},

@@ -7,6 +7,7 @@ use crate::extensions::servers::{defaults, put_text};
 /// The key of the puts that no majority gets.
 const DOOMED: u64 = 9;
 
+/// MIT InitialElection: a leader in 1 s; the same term for 2 s.
 #[test]
 fn the_first_leader_stays() {
     play(3, defaults, &|world| {
@@ -19,6 +20,7 @@ fn the_first_leader_stays() {
     });
 }
 
+/// MIT ReElection: a leader in 5 s; none for 2 s without a majority.
 #[test]
 fn there_is_a_leader_whenever_there_is_a_majority() {
     play(3, defaults, &|world| {
@@ -37,6 +39,7 @@ fn there_is_a_leader_whenever_there_is_a_majority() {
     });
 }
 
+/// MIT ManyElections: 10 rounds; a leader in 5 s.
 #[test]
 fn any_four_of_seven_have_one_leader() {
     play(7, defaults, &|world| {
@@ -50,6 +53,7 @@ fn any_four_of_seven_have_one_leader() {
     });
 }
 
+/// MIT BasicAgree: indexes 2 to 4 (1 to 3, without a no-op).
 #[test]
 fn commands_take_the_indexes_after_the_leaders_first_entry() {
     play(3, defaults, &|world| {
@@ -62,6 +66,7 @@ fn commands_take_the_indexes_after_the_leaders_first_entry() {
     });
 }
 
+/// MIT RPCBytes: 125,000 bytes for 10 × 5,000 (200,000).
 #[test]
 fn a_command_travels_to_each_follower_once() {
     play(3, defaults, &|world| {
@@ -91,16 +96,19 @@ fn lose_two_of_three(world: &mut World, position: usize) {
     world.check_nobody_holds(DOOMED);
 }
 
+/// MIT FollowerFailure: nothing commits in 2 s.
 #[test]
 fn three_servers_can_lose_one_follower_but_not_two() {
     play(3, defaults, &|world| lose_two_of_three(world, 1));
 }
 
+/// MIT LeaderFailure: nothing commits in 2 s.
 #[test]
 fn three_servers_can_lose_one_leader_but_not_two() {
     play(3, defaults, &|world| lose_two_of_three(world, 0));
 }
 
+/// MIT FailAgree.
 #[test]
 fn a_follower_that_was_cut_off_catches_up() {
     play(3, defaults, &|world| {
@@ -116,6 +124,7 @@ fn a_follower_that_was_cut_off_catches_up() {
     });
 }
 
+/// MIT FailNoAgree: nothing commits in 2 s; then index 4 or 5 (2 or 3, without no-ops).
 #[test]
 fn two_of_five_commit_nothing() {
     play(5, defaults, &|world| {
@@ -132,6 +141,7 @@ fn two_of_five_commit_nothing() {
     });
 }
 
+/// MIT ConcurrentStarts: 5 commands in 100 ms.
 #[test]
 fn commands_that_come_at_once_all_commit() {
     play(3, defaults, &|world| {
@@ -144,6 +154,7 @@ fn commands_that_come_at_once_all_commit() {
     });
 }
 
+/// MIT Rejoin.
 #[test]
 fn the_entries_of_a_leader_that_was_cut_off_are_overwritten() {
     play(3, defaults, &|world| {
@@ -162,6 +173,7 @@ fn the_entries_of_a_leader_that_was_cut_off_are_overwritten() {
     });
 }
 
+/// MIT Backup: 20 AppendEntries repair two logs with 50 wrong entries.
 #[test]
 fn a_leader_backs_up_quickly_over_long_conflicts() {
     play(5, defaults, &|world| {
@@ -191,6 +203,7 @@ fn a_leader_backs_up_quickly_over_long_conflicts() {
     });
 }
 
+/// MIT Count: 30 requests to elect, 42 for 10 entries, 60 in an idle second.
 #[test]
 fn elections_entries_and_idle_seconds_take_few_requests() {
     play(3, defaults, &|world| {

@@ -13,6 +13,7 @@ use crate::{
 /// The two ways in which a script takes servers away.
 type Fault = fn(&mut World, &[u32]);
 
+/// MIT Persist1.
 #[test]
 fn agreement_goes_on_after_restarts_of_all_the_leader_and_a_follower() {
     play(3, defaults, &|world| {
@@ -35,6 +36,7 @@ fn agreement_goes_on_after_restarts_of_all_the_leader_and_a_follower() {
     });
 }
 
+/// MIT Persist2: 5 rounds.
 #[test]
 fn one_restarted_server_carries_an_entry_to_the_next_majority() {
     play(5, defaults, &|world| {
@@ -53,6 +55,7 @@ fn one_restarted_server_carries_an_entry_to_the_next_majority() {
     });
 }
 
+/// MIT Persist3.
 #[test]
 fn a_restarted_leader_and_a_follower_that_lags_lose_nothing() {
     play(3, defaults, &|world| {
@@ -88,6 +91,7 @@ fn hunt_leaders(world: &mut World, rounds: u32, chance: u64, fault: Fault) {
     }
 }
 
+/// MIT Figure8: 1,000 rounds.
 #[test]
 fn leaders_that_crash_with_new_entries_leave_one_log() {
     play(5, defaults, &|world| {
@@ -99,6 +103,7 @@ fn leaders_that_crash_with_new_entries_leave_one_log() {
     });
 }
 
+/// MIT Figure8Unreliable: 1,000 rounds; after 200, two replies in three take 0.2 to 2.2 s.
 #[test]
 fn leaders_that_are_cut_off_while_replies_are_late_leave_one_log() {
     play(5, defaults, &|world| {
@@ -112,6 +117,7 @@ fn leaders_that_are_cut_off_while_replies_are_late_leave_one_log() {
     });
 }
 
+/// MIT UnreliableAgree: 49 × 5 commands.
 #[test]
 fn concurrent_commands_commit_on_a_lossy_network() {
     play(5, defaults, &|world| {
@@ -124,6 +130,7 @@ fn concurrent_commands_commit_on_a_lossy_network() {
     });
 }
 
+/// MIT ReliableChurn, UnreliableChurn: 3 clients, 20 rounds of 700 ms.
 #[test]
 #[ignore = "slow"]
 fn no_answered_command_is_lost_in_churn() {
@@ -188,23 +195,27 @@ fn check_snapshots(network: Network, fault: Option<Fault>) {
     });
 }
 
+/// MIT SnapshotBasic: 30 rounds; log of 2,000 bytes.
 #[test]
 fn snapshots_keep_the_log_small() {
     check_snapshots(Reliable, None);
 }
 
+/// MIT SnapshotInstall, InstallUnreliable: 30 rounds; log of 2,000 bytes.
 #[test]
 fn a_server_that_was_cut_off_gets_a_snapshot() {
     check_snapshots(Reliable, Some(World::cut));
     check_snapshots(Lossy, Some(World::cut));
 }
 
+/// MIT InstallCrash, InstallUnCrash: 30 rounds; log of 2,000 bytes.
 #[test]
 fn a_server_that_was_down_gets_a_snapshot() {
     check_snapshots(Reliable, Some(World::crash));
     check_snapshots(Lossy, Some(World::crash));
 }
 
+/// MIT SnapshotAllCrash: 5 rounds.
 #[test]
 fn indexes_go_on_after_all_restart_from_snapshots() {
     play(3, snapshot_every_ten_puts, &|world| {
@@ -221,6 +232,7 @@ fn indexes_go_on_after_all_restart_from_snapshots() {
     });
 }
 
+/// MIT SnapshotInit.
 #[test]
 fn a_write_after_a_restart_keeps_the_snapshot() {
     play(3, snapshot_every_ten_puts, &|world| {

@@ -11,6 +11,7 @@ use crate::{
     extensions::servers::{DONE, defaults, put_text, with_leader},
 };
 
+/// DSLabs 2 basic, 3 no partition, 12, 13 unreliable: 5 s a call.
 #[test]
 fn clients_that_take_turns_see_each_others_writes() {
     for network in [Reliable, VeryLossy] {
@@ -24,6 +25,7 @@ fn clients_that_take_turns_see_each_others_writes() {
     }
 }
 
+/// DSLabs 7 one server switches: 5 s a call.
 #[test]
 fn a_server_that_changes_sides_brings_the_latest_write_along() {
     play(5, defaults, &|world| {
@@ -35,6 +37,7 @@ fn a_server_that_changes_sides_brings_the_latest_write_along() {
     });
 }
 
+/// DSLabs 8, 14 synchronous clients: 15 clients, 20 rounds.
 #[test]
 #[ignore = "slow"]
 fn clients_that_write_at_once_then_all_read_the_same() {
@@ -54,6 +57,7 @@ fn clients_that_write_at_once_then_all_read_the_same() {
     }
 }
 
+/// DSLabs 9, 15 concurrent appends: 25 × 5 appends.
 #[test]
 fn concurrent_appends_take_effect_once_each() {
     for network in [Reliable, VeryLossy] {
@@ -65,6 +69,7 @@ fn concurrent_appends_take_effect_once_each() {
     }
 }
 
+/// DSLabs 10 message count: 10 messages between 5 servers for each of 500 commands (75).
 #[test]
 fn an_agreement_takes_few_messages() {
     play(5, defaults, &|world| {
@@ -74,6 +79,8 @@ fn an_agreement_takes_few_messages() {
     });
 }
 
+/// DSLabs 11 memory: of 20 × 1 MB, a server keeps a snapshot of 1 MB and 4 MB of log, 3 MB after healing. The
+/// course allows 2 MB, but here only writes trigger a snapshot.
 #[test]
 #[ignore = "slow"]
 fn large_values_are_dropped_even_while_a_server_is_cut_off() {
@@ -99,6 +106,7 @@ fn check_no_call_took(world: &World, ms: u64) {
     assert!(longest < ms, "a call took {longest} ms");
 }
 
+/// DSLabs 16 one partition: 2 s a call.
 #[test]
 fn one_partition_delays_no_call_for_long() {
     play(5, defaults, &|world| {
@@ -131,6 +139,7 @@ fn repartition(world: &mut World, network: Network, pause_ms: u64, seconds: u64)
     world.finish(5000);
 }
 
+/// DSLabs 17, 18 constant repartition: 2 s a call, for 30 s.
 #[test]
 #[ignore = "slow"]
 fn constant_repartitioning_delays_no_call_for_long() {
@@ -142,6 +151,7 @@ fn constant_repartitioning_delays_no_call_for_long() {
     }
 }
 
+/// DSLabs 19 full throughput: 50 s; then all calls return in 5 s.
 #[test]
 #[ignore = "slow"]
 fn clients_without_a_pause_leave_no_deadlock() {
@@ -152,6 +162,8 @@ fn clients_without_a_pause_leave_no_deadlock() {
 }
 
 /// One step takes the call, and one learns of the sync.
+///
+/// DSLabs 27 singleton: 6 steps of the server.
 #[test]
 fn a_single_server_answers_three_calls_in_six_steps() {
     let mut cluster = with_leader(1, |settings| settings.spares.clear());

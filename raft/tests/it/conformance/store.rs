@@ -18,6 +18,7 @@ fn snapshots(settings: &mut Settings) {
     settings.snapshot_after_bytes = Some(1000);
 }
 
+/// MIT Basic4A: 10 calls, each applied by all in 100 ms.
 #[test]
 fn every_server_applies_each_call() {
     play(3, defaults, &|world| {
@@ -33,6 +34,7 @@ fn every_server_applies_each_call() {
     });
 }
 
+/// MIT Concurrent4A.
 #[test]
 fn fifty_calls_at_once_take_effect_once_each() {
     play(3, defaults, &|world| {
@@ -41,6 +43,7 @@ fn fifty_calls_at_once_take_effect_once_each() {
     });
 }
 
+/// MIT LeaderFailure4A.
 #[test]
 fn calls_go_on_when_the_leader_is_lost() {
     play(3, defaults, &|world| {
@@ -54,6 +57,8 @@ fn calls_go_on_when_the_leader_is_lost() {
     });
 }
 
+/// MIT LeaderPartition4A, OnePartition: none of 101 calls returns in 1 s; all within 1 s of healing (1 s, 3
+/// s). It is also DSLabs 4 majority, 5 minority and 6 heal.
 #[test]
 fn calls_to_a_minority_wait_until_the_partition_heals() {
     for (servers, minority) in [(3, 1), (5, 2)] {
@@ -81,6 +86,7 @@ fn calls_to_a_minority_wait_until_the_partition_heals() {
     }
 }
 
+/// MIT RestartReplay4A, RestartSubmit4A: 100 calls each.
 #[test]
 fn answered_and_open_calls_survive_a_restart_of_all() {
     play(3, defaults, &|world| {
@@ -95,6 +101,7 @@ fn answered_and_open_calls_survive_a_restart_of_all() {
     });
 }
 
+/// MIT Speed, 4B and 4C: 1,000 puts at 10 ms each (33 ms).
 #[test]
 #[ignore = "slow"]
 fn a_call_does_not_wait_for_a_heartbeat() {
@@ -107,6 +114,7 @@ fn a_call_does_not_wait_for_a_heartbeat() {
     }
 }
 
+/// MIT UnreliableOneKey: 5 × 10 appends.
 #[test]
 fn appends_to_one_key_keep_their_order_on_a_lossy_network() {
     play(3, defaults, &|world| {
@@ -116,6 +124,7 @@ fn appends_to_one_key_keep_their_order_on_a_lossy_network() {
     });
 }
 
+/// MIT Snapshot4C, SnapshotSize: after 800 calls, log of 2,000 bytes and snapshot of 500.
 #[test]
 fn a_small_state_has_a_small_snapshot_and_log() {
     play(3, snapshots, &|world| {
@@ -128,6 +137,7 @@ fn a_small_state_has_a_small_snapshot_and_log() {
     });
 }
 
+/// MIT SnapshotRPC: log of 8,000 bytes.
 #[test]
 fn a_majority_can_rest_on_a_server_that_needs_a_snapshot() {
     play(3, snapshots, &|world| {
@@ -186,6 +196,7 @@ fn check_under_load(servers: u32, clients: usize, with: &[With]) {
     });
 }
 
+/// MIT Basic, Concurrent, Unreliable: 9 s; 1 or 5 clients, each with 10 answers or more.
 #[test]
 #[ignore = "slow"]
 fn the_store_is_linearizable() {
@@ -194,6 +205,7 @@ fn the_store_is_linearizable() {
     check_under_load(5, 5, &[Loss]);
 }
 
+/// MIT ManyPartitionsOneClient, …ManyClients: 9 s; 1 or 5 clients, each with 10 answers or more.
 #[test]
 #[ignore = "slow"]
 fn the_store_is_linearizable_across_partitions() {
@@ -201,6 +213,7 @@ fn the_store_is_linearizable_across_partitions() {
     check_under_load(5, 5, &[Partitions]);
 }
 
+/// MIT PersistOneClient, PersistConcurrent, …Unreliable: 9 s; 1 or 5 clients, each with 10 answers or more.
 #[test]
 #[ignore = "slow"]
 fn the_store_is_linearizable_across_restarts() {
@@ -209,6 +222,7 @@ fn the_store_is_linearizable_across_restarts() {
     check_under_load(5, 5, &[Restarts, Loss]);
 }
 
+/// MIT PersistPartition, …Unreliable, …Linearizable: up to 15 clients and 7 servers.
 #[test]
 #[ignore = "slow"]
 fn the_store_is_linearizable_across_restarts_and_partitions() {
@@ -217,6 +231,7 @@ fn the_store_is_linearizable_across_restarts_and_partitions() {
     check_under_load(7, 15, &[Restarts, Partitions, Loss]);
 }
 
+/// MIT SnapshotRecover, …ManyClients, SnapshotUnreliable, …Recover: log of 8,000 bytes; up to 20 clients.
 #[test]
 #[ignore = "slow"]
 fn the_store_is_linearizable_with_snapshots() {
@@ -226,6 +241,7 @@ fn the_store_is_linearizable_with_snapshots() {
     check_under_load(5, 5, &[Snapshots, Restarts, Loss]);
 }
 
+/// MIT …RecoverConcurrentPartition, …Linearizable: log of 8,000 bytes; up to 15 clients and 7 servers.
 #[test]
 #[ignore = "slow"]
 fn the_store_is_linearizable_with_snapshots_and_all_faults() {
@@ -234,6 +250,9 @@ fn the_store_is_linearizable_with_snapshots_and_all_faults() {
 }
 
 /// Compare-and-set stands for a versioned put. Key 1 is a lock, and holds 0 when it is free.
+///
+/// MIT ReliablePut, PutConcurrentReliable, the four locks: 1 or 10 clients; compare-and-set replaces
+/// versions. MIT UnreliableNet: there is no answer "maybe": a session gives a repeated call its first result.
 #[test]
 fn exactly_one_client_gets_a_lock_and_knows_it() {
     let cas = |from, to| Command::Cas { key: 1, from: Value::Number(from), to: Value::Number(to) };
@@ -254,6 +273,8 @@ fn exactly_one_client_gets_a_lock_and_knows_it() {
     }
 }
 
+/// MIT MemPutManyClients, MemPutMany, MemGetMany: 50 bytes of snapshot for each of 4,000 writers, none for
+/// readers (200 of heap, 100,000 clients).
 #[test]
 #[ignore = "slow"]
 fn a_session_takes_few_bytes_and_keeps_no_value() {

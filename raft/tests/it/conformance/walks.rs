@@ -79,12 +79,14 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
     answered
 }
 
+/// DSLabs 21 minority search: 20 random walks of 1,000 steps (a full search).
 #[test]
 #[ignore = "slow"]
 fn no_walk_lets_a_minority_answer() {
     assert_eq!((0..20).map(|seed| walk(5, 2, seed)).sum::<usize>(), 0);
 }
 
+/// DSLabs 25, 26 random search: 50 walks of 1,000 steps, with 3 and with 5 servers.
 #[test]
 #[ignore = "slow"]
 fn each_walk_is_linearizable() {

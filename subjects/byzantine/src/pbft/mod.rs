@@ -21,6 +21,10 @@
 //! | `status` | | retransmission, since links lose messages |
 //! | `record` | | the state that survives a crash |
 //!
+//! Runs check that correct replicas agree on each batch and checkpoint, never vote twice, and keep their
+//! commits across view changes. They also check that a replica's memory is bounded, and that it stores only
+//! what is properly signed. Invalid messages are reported as the event `ignored`.
+//!
 //! Section numbers in the source refer to Castro and Liskov (1999).
 mod config;
 mod signed;

@@ -1,4 +1,12 @@
-//! Prints the tables of the README: how even each placement is, and how many keys it moves.
+//! Prints three tables that show how even each placement is, and how many keys it moves.
+//!
+//! The first has a ring of 1,000 servers with 1, 10, 100 and 1,000 points each. Figure 2 of Lamping & Veach
+//! has the standard errors 0.998, 0.315, 0.0997 and 0.0316.
+//!
+//! The second shows how much more than the mean the fullest of 1,000 servers has, with 65,537 and 655,373
+//! slots. §5.3 of Maglev has 29.7 % and 10.3 % for the ring, and 49.5 % and 12.3 % for rendezvous. These
+//! maxima move by some points with the hash function. The ring here hashes slots onto 1,000 points a server,
+//! which is not the paper's way of filling a table. The third table is in the README.
 use synod_quorum_hashing::{HashingError, Maglev, Rendezvous, Ring, Servers, bounded, hash, jump};
 
 const KEYS: u64 = 200_000;

@@ -19,6 +19,9 @@
 //! 1. At most one group serves a shard, and some group always holds it.
 //! 2. While no change is under way, each shard is served where the configuration says.
 //! 3. A call takes effect once, because the table of latest calls belongs to the shard and moves with it.
+//!
+//! Raft's own table of latest calls could not detect retries here. It would stay behind when a shard moves,
+//! and it would remember "wrong group" as a call's result.
 mod configuration;
 mod shards;
 mod controller;
