@@ -13,6 +13,9 @@
 //! votes. The fifth is about the end of a run: after the faults are healed, every prepared participant that
 //! is up must learn the decision (`Simulated::pending_work`, and `live.cfg` of the specs). This module checks
 //! what the current states can show.
+//!
+//! The book numbers three of them differently: Stability is its AC2, Unanimity its AC3, and No arbitrary
+//! abort its AC4.
 use alloc::{
     borrow::ToOwned,
     collections::BTreeSet,

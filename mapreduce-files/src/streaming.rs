@@ -4,6 +4,20 @@
 //! A mapper reads lines of the input, and what it prints are pairs. A line without a tab is a key with an
 //! empty value. A reducer reads pairs in the order of their keys, and what it prints is the output. A
 //! program may end its lines with LF, CR LF or CR.
+//!
+//! `synod mapreduce streaming` differs from Hadoop in these ways:
+//!
+//! * The hash function differs, so a key may be in another `part-*` file.
+//! * Files are split only on request. Subfolders are always read, and `split.maxsize` applies to every input
+//!   format.
+//! * Each `${NAME}` in a `-D` that is not ignored must be set by another `-D`.
+//! * `-mapper` is required, and the options of a partitioner or comparator need its class.
+//! * No tab is added to a reducer's line that has none, and equal keys stay in input order.
+//! * Compressed output is gzip even if no codec is named.
+//! * Attempts are not numbered from 0 for each task.
+//! * In a command, a backslash escapes the next character.
+//!
+//! As in Hadoop, a reducer without input runs, and its output is discarded.
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};

@@ -86,17 +86,28 @@
 //!
 //! Witnesses, priorities in elections, and forwarding of writes. The state is held in memory.
 //!
-//! # The interfaces of other libraries
+//! # Compared with other Raft libraries
 //!
-//! The README compares the algorithms, and names the versions. "App" means that the application must provide
-//! the feature. All leave expiry by the leader's time to the application.
+//! The table compares etcd-io/raft 3.7, raft-rs after 0.7, openraft 0.10 alpha and hashicorp/raft 1.7. "App"
+//! means that the application must provide the feature. All have pre-vote, learners and leadership transfer,
+//! and all leave expiry by the leader's time to the application.
 //!
 //! | | Synod | etcd, raft-rs | openraft | hashicorp |
 //! |---|---|---|---|---|
+//! | deterministic core without I/O | yes | yes | internal | no |
+//! | parallel write at the leader, joint consensus, lease reads | yes | yes | yes | no |
+//! | snapshots in chunks | resumable | app | app | stream |
+//! | single-server change | no | yes | no | yes |
+//! | a server that lost its disk keeps its id | yes | no | partly | no |
+//! | ReadIndex | yes | yes | yes | app |
 //! | reading the replica through a closure | yes | app | yes | app |
+//! | follower reads | yes | yes | app | no |
+//! | limit on bytes in flight, trace validation against TLA+ | yes | only etcd | no | no |
 //! | limit on the uncommitted log | yes | yes | by its channels | no |
 //! | notice of leadership | yes | in `Ready` | yes | yes |
 //! | waiting for a condition on the state | yes | app | on its metrics | app |
+//! | followers forward writes | no | yes | no | no |
+//! | election priorities | no | only raft-rs | no | no |
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

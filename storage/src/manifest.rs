@@ -1,5 +1,9 @@
 //! The manifest lists the logs and tables that make up the tree. Replacing it is the only way in which that
 //! list changes.
+//!
+//! The log is synced when the caller asks, and before the next log begins. To change the set of files, the
+//! tree syncs the new file, `manifest.new` and the folder. It then renames `manifest.new` to `manifest`,
+//! syncs the folder again, and removes the old files.
 use std::collections::BTreeSet;
 
 use synod_runtime_log::frame;

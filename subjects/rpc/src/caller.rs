@@ -3,6 +3,9 @@
 //! Every open call has an attempt under way or waits for its [`Timer::Retry`], and so every call ends.
 //!
 //! Callers form a chain of layers, and the last one calls the servers.
+//!
+//! Of several attempts at one call in a worker, only the latest is answered. A retry spends its token even if
+//! a breaker then refuses it.
 use alloc::vec::Vec;
 use core::time::Duration;
 

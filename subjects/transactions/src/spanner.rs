@@ -26,6 +26,10 @@
 //! A new leader of a group knows the prepared transactions with their locks, and the unfinished commit waits.
 //! Read locks are lost, so a transaction commits only if the lists that it read are unchanged.
 //!
+//! Nodes may differ in ε while the clocks keep the smallest one. With `truetime`, each step of the argument
+//! for commit wait uses one node's clock and that node's own ε. With `hybrid`, a reader applies its ε to the
+//! clocks of all nodes.
+//!
 //! Section numbers in the source refer to the Spanner paper (Corbett et al. 2012).
 
 mod types;

@@ -17,6 +17,9 @@
 //! - An extra account of a bank passes if it is empty.
 //! - Anybody may release a `lock`, and only its owner a `fenced-lock`. If a pass depends on that, the user
 //!   must name the model.
+//!
+//! Accounts start with whatever explains the reads, so a total that is wrong in every read is found only with
+//! `--initial`.
 use std::ops::ControlFlow;
 
 use super::{

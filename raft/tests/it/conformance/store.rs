@@ -57,8 +57,8 @@ fn calls_go_on_when_the_leader_is_lost() {
     });
 }
 
-/// MIT LeaderPartition4A, OnePartition: none of 101 calls returns in 1 s; all within 1 s of healing (1 s, 3
-/// s). It is also DSLabs 4 majority, 5 minority and 6 heal.
+/// MIT LeaderPartition4A, OnePartition: none of 101 calls returns in 1 s; all within 1 s of healing (1 s,
+/// 3 s). It is also DSLabs 4 majority, 5 minority and 6 heal.
 #[test]
 fn calls_to_a_minority_wait_until_the_partition_heals() {
     for (servers, minority) in [(3, 1), (5, 2)] {

@@ -2,11 +2,9 @@
 //!
 //! All three only forbid firings of the underlying net, so its place invariants still hold. But more tokens
 //! can now disable a transition. A marking that covers an ancestor therefore proves nothing by itself, and
-//! the coverability graph is unsound.
-//!
-//! Because the coverability graph is unsound with these extensions, unboundedness is reported only with a
-//! loop that the added tokens cannot disable. Other properties of an unbounded net are `not checked` unless
-//! the first 50,000 markings decide them.
+//! the coverability graph is unsound. Unboundedness is reported only with a loop that the added tokens cannot
+//! disable. Other properties of an unbounded net are `not checked` unless the first 50,000 markings decide
+//! them.
 use crate::{Analysis, Arc, Condition, GoesOn, Net, analysis, condition::Names};
 
 /// A net as a file describes it: with the rules that forbid firings, and with both the id and the name of
