@@ -36,7 +36,7 @@ impl fmt::Display for TaskId {
     }
 }
 
-/// `n4`, and from its second life on `n4 (life 2)`
+/// `n4`, and after its first restart `n4 (incarnation 2)`
 impl fmt::Display for WorkerId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.life {

@@ -146,7 +146,7 @@ enum LabCommand {
     },
 }
 
-/// The judge of the open labs, for a program that links it. The error says what is wrong with the arguments.
+/// The grader of the open labs, for a program that links it. The error says what is wrong with the arguments.
 type Judge = fn(Vec<OsString>) -> std::result::Result<(), String>;
 
 /// The parts that are graded, and their points.

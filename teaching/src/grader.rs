@@ -152,7 +152,7 @@ impl<'a> Desk<'a> {
         Ok(kills.apply_to(grade, lab))
     }
 
-    /// Writes a TLA+ module into the folder in which the judge runs, if the lab has one. Without a text, the
+    /// Writes a TLA+ module into the folder in which the grader runs, if the lab has one. Without a text, the
     /// starter replaces the previous submission's module.
     pub(crate) fn write_module(&self, folder: &Path, text: Option<&str>) -> Result {
         let Some(spec) = &self.project.spec else { return Ok(()) };

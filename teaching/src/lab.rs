@@ -37,14 +37,14 @@ pub struct Lab {
     /// The folders of the crates that the project gets a copy of.
     #[serde(default)]
     pub(crate) crates: Vec<String>,
-    /// Further crates that the student's code and the judge depend on.
+    /// Further crates that the student's code and the grader depend on.
     #[serde(default)]
     pub(crate) uses: Vec<String>,
     /// Further `use` paths for the student's file.
     #[serde(default)]
     pub(crate) imports: Vec<String>,
-    /// Files from elsewhere that are copied into the judge, or into the solution of an open lab. In the judge
-    /// they are modules, whose `mod` lines need `#[rustfmt::skip]`.
+    /// Files from elsewhere that are copied into the grader, or into the solution of an open lab. In the
+    /// grader they are modules, whose `mod` lines need `#[rustfmt::skip]`.
     #[serde(default)]
     pub(crate) borrows: Vec<String>,
     /// The concrete type for each type parameter and associated type of the student's functions, as in
@@ -116,7 +116,7 @@ pub(crate) struct Edit {
     pub(crate) by: String,
 }
 
-/// Bugs of a file in `FAMILY/mutants/` that the judge can turn on with `plant(Some("BUG"))`. They may change
+/// Bugs of a file in `FAMILY/mutants/` that the grader can turn on with `plant(Some("BUG"))`. They may change
 /// only the bodies of functions.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]

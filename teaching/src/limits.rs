@@ -63,7 +63,7 @@ impl Limits {
         } else if ended.status.to_string().contains("SIGXCPU") || ended.stderr.contains("SIGXCPU") {
             format!("it did not end within {seconds} s of processor time: does it loop for ever?")
         } else if cfg!(not(unix)) && !ended.stdout.is_empty() {
-            // Without `ulimit`, the judge stops itself at the limit, and says so.
+            // Without `ulimit`, the grader stops itself at the limit, and says so.
             ended.stdout.trim().to_owned()
         } else {
             format!("its process ended without a verdict ({})", ended.status)

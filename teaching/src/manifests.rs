@@ -1,4 +1,4 @@
-//! The manifests of a student's project: that of each given crate, of the judge, and of the student's own.
+//! The manifests of a student's project: that of each given crate, of the grader, and of the student's own.
 use std::hash::Hasher;
 
 use fnv::FnvHasher;
@@ -54,13 +54,13 @@ impl Given {
         self.name.replace('-', "_")
     }
 
-    /// Its package has another name than the original, which the judge may depend on too.
+    /// Its package has another name than the original, which the grader may depend on too.
     fn package(&self) -> String {
         self.folder.replace('/', "-")
     }
 }
 
-/// Returns the dependencies that the student's code, the lab's own crate and the judge share.
+/// Returns the dependencies that the student's code, the lab's own crate and the grader share.
 fn common<'a>(lab: &'a Lab, given: &'a [Given]) -> impl Iterator<Item = &'a str> {
     given
         .iter()
@@ -79,7 +79,7 @@ const JUDGE_DEPENDENCIES: [&str; 7] = [
     "serde_json",
 ];
 
-/// Only the judge of a TLA+ module gets these. The student's crate must not, because they can read files.
+/// Only the grader of a TLA+ module gets these. The student's crate must not, because they can read files.
 const SPEC_DEPENDENCIES: [&str; 2] = ["synod-tla", "tempfile"];
 
 /// The crates in which a sweep spends its time, besides the project's own. Optimising all crates would take
@@ -221,7 +221,7 @@ pub(crate) fn manifests(
     for it in given {
         let mut dependencies = it.dependencies.clone();
         dependencies.extend(workspace_dependencies(["synod-teaching-pointer"]));
-        // The judge turns `std` on anyway. With `alloc` beside it, this lab would not share its build of the
+        // The grader turns `std` on anyway. With `alloc` beside it, this lab would not share its build of the
         // library with the others.
         let features =
             dependencies.get_mut("serde_json").and_then(|it| it.get_mut("features")?.as_array_mut());

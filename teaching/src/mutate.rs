@@ -149,7 +149,7 @@ fn built(desk: &Desk<'_>, project: &Project, mutants: &[Mutant]) -> Result<(Path
     }
 }
 
-/// Runs the judge on a mutant, or on the solution itself.
+/// Runs the grader on a mutant, or on the solution itself.
 fn first_loss(
     program: &Path,
     project: &Path,
@@ -163,7 +163,7 @@ fn first_loss(
     if ended.status.success() {
         return Ok(None);
     }
-    // The judge prints `script PART` or `seeds PART` before each check, and `why TEXT` after a failure.
+    // The grader prints `script PART` or `seeds PART` before each check, and `why TEXT` after a failure.
     // Without that last line, it crashed or hit a limit.
     let mut lines = ended.stdout.lines().rev().filter_map(|line| line.split_once(' ')).peekable();
     let why = lines.next_if(|(word, _)| *word == "why");

@@ -91,12 +91,12 @@ pub(crate) fn check_tools(works: &[Work]) -> Result {
     Ok(())
 }
 
-/// Builds submissions of one lab, and has the judge test them.
+/// Builds submissions of one lab, and has the grader test them.
 pub(crate) struct Grader<'a> {
     checkout: &'a Checkout,
     lab: &'a Lab,
     options: DeskOptions,
-    /// The program of the judge, and its first arguments.
+    /// The program of the grader, and its first arguments.
     judge: (PathBuf, &'static [&'static str]),
     /// Graders that run side by side have different numbers, and thus different folders.
     worker: usize,
@@ -227,8 +227,8 @@ impl<'a> Grader<'a> {
         Ok(build(&sources, false)?.map_err(|output| self.shown(&format!("it does not build:\n{output}"))))
     }
 
-    /// Runs the judge on one part, once for each of these first seeds. Returns the feedback on the first
-    /// failure, or `None` if all pass. The judge's remarks go into `notes`, unless one there has the same
+    /// Runs the grader on one part, once for each of these first seeds. Returns the feedback on the first
+    /// failure, or `None` if all pass. The grader's remarks go into `notes`, unless one there has the same
     /// first line.
     fn judge(
         &self,
@@ -249,7 +249,7 @@ impl<'a> Grader<'a> {
                 .env_remove(SECRET);
             let folder = failures.map(|folder| format!("{}\n", folder.join(&part.name).display()));
             let ended = limits::run(&mut command, &format!("{first_seed}\n{}", folder.unwrap_or_default()))?;
-            // No node writes to the judge's stderr, and a note that quotes one is a single line of JSON.
+            // No node writes to the grader's stderr, and a note that quotes one is a single line of JSON.
             self.kills.note(was_killed(ended.status) || ended.stderr.lines().any(|line| line == "killed"));
             let remarks = ended.stderr.lines().filter_map(|line| line.strip_prefix("note: "));
             for note in remarks.filter_map(|json| serde_json::from_str::<String>(json).ok()) {
@@ -261,7 +261,7 @@ impl<'a> Grader<'a> {
                     notes.push(if first_seed == 0 { note } else { format!("{WITH_SECRET}{note}") });
                 }
             }
-            // The judge prints `null` for a pass, or else the feedback. With `failures`, the feedback keeps
+            // The grader prints `null` for a pass, or else the feedback. With `failures`, the feedback keeps
             // its paths, which lead to the saved files.
             match serde_json::from_str::<Option<String>>(&ended.stdout)
                 .ok()
@@ -346,7 +346,7 @@ fn edited_sources(checkout: &Checkout, lab: &Lab, name: &str, edits: &[(String, 
     Ok(sources)
 }
 
-/// The judge's feedback has this if a node exited. It is a copy, so that `cargo lab` need not compile the
+/// The grader's feedback has this if a node exited. It is a copy, so that `cargo lab` need not compile the
 /// judge's crates.
 const EXITED_WITH_CODE: &str = "exited with code";
 

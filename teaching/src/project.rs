@@ -1,4 +1,4 @@
-//! A student's project: the given crates, the judge, and the file with the student's functions.
+//! A student's project: the given crates, the grader, and the file with the student's functions.
 use std::{collections::BTreeSet, fs, path::Path};
 
 use synod_teaching_sources::Library;
@@ -54,7 +54,7 @@ impl Project {
         for it in &given {
             reference.extend(checkout.sources(&it.sources)?);
         }
-        // Some labs get bugs built into the given code, which the judge turns on at run time.
+        // Some labs get bugs built into the given code, which the grader turns on at run time.
         if let Some(bugs) = &lab.plant {
             plant(&mut reference, bugs, &checkout.read(&bugs.file)?).map_err(|why| lab.wrong(why))?;
         }
@@ -293,7 +293,7 @@ fn cut(lab: &Lab, given: &[Given], reference: &mut Files) -> Result<(Vec<Cut>, S
     Ok((cuts, imports.iter().map(|path| format!("use {path};\n")).collect()))
 }
 
-/// Returns the sources of the judge: the Rust files in the lab's folder, and those that it borrows.
+/// Returns the sources of the grader: the Rust files in the lab's folder, and those that it borrows.
 fn judge(checkout: &Checkout, lab: &Lab) -> Result<Files> {
     let folder = format!("teaching/courses/{}", lab.name);
     let mut own = checkout.sources(&folder)?;

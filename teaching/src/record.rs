@@ -27,7 +27,7 @@ pub(crate) fn record(checkout: &Checkout, lab: &Lab, options: &DeskOptions) -> R
     }
     let name = format!("teaching/courses/{}/{RECORDING}", lab.name);
     let path = checkout.root().join(&name);
-    // The judge includes the file, so it needs one to compile.
+    // The grader includes the file, so it needs one to compile.
     if !path.exists() {
         fs::write(&path, "{}\n").map_err(Error::at(&path))?;
     }

@@ -71,5 +71,5 @@ pub(crate) fn exports(library: &str) -> String {
     format!("extern crate {library} as synod;\npub use solution::Server;\n")
 }
 
-/// The table through which the judge reaches the student's node.
+/// The table through which the grader reaches the student's node.
 pub(crate) const FUNCTIONS: &str = "const { &[&judge::Table::of::<yours::Server>()] }";

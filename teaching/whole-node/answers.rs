@@ -29,7 +29,7 @@ impl Answers {
         }
     }
 
-    /// Lets open reads ignore the log from this position on. Only the judge of Paxos needs that.
+    /// Lets open reads ignore the log from this position on. Only the grader of Paxos needs that.
     #[allow(dead_code)]
     pub(crate) fn roll_back(&mut self, first_lost: usize) {
         for (_, committed) in self.reads.values_mut() {

@@ -15,7 +15,7 @@ pub(crate) const NO_REPLY: &str =
 
 pub(crate) type Checked = Result<(), Violation>;
 
-/// The judge boots a copy of a server after each record only while the log is this short, because a boot
+/// The grader boots a copy of a server after each record only while the log is this short, because a boot
 /// reads the whole disk.
 pub(crate) const SHORT_LOG: usize = 24;
 

@@ -1,7 +1,7 @@
-//! The student's messages, timers, records, disks and events, behind types that the judge knows.
+//! The student's messages, timers, records, disks and events, behind types that the grader knows.
 //!
 //! The simulator is generic over a node, and takes a minute to compile for one. With these types it is
-//! compiled once, in the judge, and a change of the solution compiles only the solution and its [`Table`].
+//! compiled once, in the grader, and a change of the solution compiles only the solution and its [`Table`].
 use std::{
     any::Any,
     cell::RefCell,

@@ -131,7 +131,7 @@ fn pass_on(effects: StepEffects, out: &mut Effects<Hosted>) -> Vec<NodeId> {
                 sent_early_to.retain(|other| *other != to);
                 out.send(to, packet);
             }
-            // Only the judge answers in the first milestone, so that no server can fake progress.
+            // Only the grader answers in the first milestone, so that no server can fake progress.
             Effect::Reply(_, Answer::Done(_)) if !Milestone::Log.is_reached() => {}
             Effect::Reply(caller, Answer::Done(output)) => out.reply(caller, output),
             Effect::Reply(caller, Answer::Elsewhere(hint)) => out.redirect(caller, hint),
@@ -197,7 +197,7 @@ impl Node for Hosted {
         self.handle(Input::Timer(timer), out);
     }
 
-    /// In the first milestone, the judge answers for a server that has reached the milestone's goal. The
+    /// In the first milestone, the grader answers for a server that has reached the milestone's goal. The
     /// simulator's liveness check then asks for that goal.
     fn on_request(&mut self, caller: Caller, command: &Command, out: &mut Effects<Self>) {
         let answer = if Milestone::Log.is_reached() { None } else { algorithm::first_answer(self) };

@@ -4,7 +4,7 @@ use std::sync::{PoisonError, RwLock};
 /// Each milestone adds something to the tests of the one before. A handout has its own names for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Milestone {
-    /// The servers elect a leader, or choose one value. The judge answers the clients.
+    /// The servers elect a leader, or choose one value. The grader answers the clients.
     First,
     /// The servers answer calls that do no harm if they are executed twice.
     Log,

@@ -1,7 +1,7 @@
 //! The code that the judges of `raft-project` and `paxos-project` share. A project has it as the module
 //! `shared` of its judge.
 //!
-//! The judge knows none of the student's types: `erased` and `hosted` hide them. `simulated` and `scopes`
+//! The grader knows none of the student's types: `erased` and `hosted` hide them. `simulated` and `scopes`
 //! connect the server to the simulator and to the model checker, and `timed` plays scripted faults. `answers`,
 //! `causality`, `latency` and `stores` check a replicated store, and `parts` has the tests that both projects
 //! run. `tried` draws the steps that a check takes with a copy of a server.

@@ -19,7 +19,7 @@ pub(crate) struct Stores {
     digests: Arc<BTreeMap<usize, (u64, NodeId)>>,
 }
 
-/// Only the judge of Paxos calls these. A Raft server commits nothing that a crash can undo.
+/// Only the grader of Paxos calls these. A Raft server commits nothing that a crash can undo.
 #[allow(dead_code)]
 impl Stores {
     pub(crate) fn most_applied(&self) -> usize {

@@ -5,7 +5,7 @@
 //!
 //! A [`Session`] is a list of commands, such as `until 400000`, `crash n1` and `ask n2 x=1`. The seed and
 //! this list determine the run, so undo is a shorter list, and a link can hold a session. Each command
-//! becomes actions of an untimed run, which `synod replay` takes.
+//! becomes actions of an asynchronous run, which `synod replay` takes.
 mod clock;
 mod command;
 mod run;

@@ -160,7 +160,7 @@ fn timed_counterexamples_end_as_they_did() {
 /// The message names a line of the source, which may have moved.
 #[test]
 fn a_counterexample_of_a_panic_keeps_its_cause() {
-    // A liar's message made Raft panic in this run. Today's Raft reports that message.
+    // A Byzantine node's message made Raft panic in this run. Today's Raft reports that message.
     let dir = files_of_0_1_3("stored-panic");
     let report = json_of(&exits(&dir, "replay panic.replay.jsonl --json", 1));
     assert_eq!(report["violation"]["property"], "Leader Completeness");

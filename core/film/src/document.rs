@@ -73,8 +73,8 @@ struct Head<'a> {
     snapshots: Vec<SnapshotRows<'a>>,
     /// The names of messages whose arrows are not plain, each with its look.
     looks: Vec<(i64, u8)>,
-    /// The settings of the nodes, the plan of the liars and the offsets of the clocks, for the algorithm's
-    /// picture.
+    /// The settings of the nodes, the plan of the Byzantine nodes and the offsets of the clocks, for the
+    /// algorithm's picture.
     settings: &'a Value,
     liars: &'a Liars,
     clocks: Vec<(i64, u32, i64)>,
@@ -109,8 +109,8 @@ impl Renumbered {
     }
 }
 
-/// The parts of a film's page that describe the run as a whole: its header, its verdict, and a note on steps
-/// that are left out.
+/// The parts of a timeline's page that describe the run as a whole: its header, its verdict, and a note on
+/// steps that are left out.
 pub(crate) struct About<'a> {
     pub header: &'a Header,
     pub verdict: &'a Verdict,

@@ -216,8 +216,8 @@ impl Film {
         self.recording.steps.last().map(|step| step.number)
     }
 
-    /// Returns the role of each node after the last step, as the film shows it; `None`: the node is down, or
-    /// shows none.
+    /// Returns the role of each node after the last step, as the timeline shows it; `None`: the node is down,
+    /// or shows none.
     pub fn roles(&self) -> Vec<Option<Role>> {
         let Recording { steps, views, names, nodes, .. } = &self.recording;
         let name = |name: u32| names.texts[name as usize].to_string();

@@ -1,6 +1,6 @@
 //! Links like TCP, for nodes that ask for them with [`Node::reconnected`].
 //!
-//! The rules are those of the simulator's untimed runs, so that every path replays there:
+//! The rules are those of the simulator's asynchronous runs, so that every path replays there:
 //!
 //! 1. A connection delivers only its oldest message, and neither drops nor duplicates a single one.
 //! 2. A break replaces the messages in both directions by a notice for each end.

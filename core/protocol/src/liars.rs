@@ -2,7 +2,7 @@
 //!
 //! No attack is written by hand. A *twin* is a second copy of a node, with the same identity and its own
 //! state (Bano et al. 2021). A *mutation* makes a small change to a node's messages (Winter et al. 2023).
-//! Liars run the algorithm's own code.
+//! Byzantine nodes run the algorithm's own code.
 //!
 //! A cluster of n nodes with t twins has n + t *places*. Harnesses and steps name places, and nodes see only
 //! identities: [`Effects`](crate::Effects) translates between the two.
@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{NodeId, Time, fault::ByzantineFault};
 
-/// The maximum number of places in a cluster with liars, because a set of liars is a 32-bit mask.
+/// The maximum number of places in a cluster with Byzantine nodes, because a set of Byzantine nodes is a
+/// 32-bit mask.
 pub(crate) const MAX_PLACES: u32 = 32;
 
 /// The Byzantine faults of a run. By default, all nodes are correct.
@@ -87,8 +88,8 @@ pub enum Change {
 }
 
 impl Change {
-    /// The liar keeps every message, and builds new ones from their signed parts. Only an algorithm that says
-    /// how can have this change.
+    /// The Byzantine node keeps every message, and builds new ones from their signed parts. Only an algorithm
+    /// that says how can have this change.
     pub const COMPOSE: Change = Change::Earlier { remembers: u8::MAX };
 }
 
@@ -141,13 +142,13 @@ impl Liars {
         self.twins.contains(&id) || self.mutations.iter().any(|mutation| mutation.liar == id)
     }
 
-    /// Returns the identities of the liars, in ascending order.
+    /// Returns the identities of the Byzantine nodes, in ascending order.
     pub fn identities(&self) -> Vec<NodeId> {
         (1..=self.nodes).map(NodeId).filter(|id| self.is_liar(*id)).collect()
     }
 
-    /// Returns the places of the liars, for [`Nodes::with_liars`](crate::Nodes::with_liars). Bit 0 stands for
-    /// place 1.
+    /// Returns the places of the Byzantine nodes, for [`Nodes::with_liars`](crate::Nodes::with_liars). Bit 0
+    /// stands for place 1.
     pub fn bits(&self) -> u32 {
         let places = 0..self.nodes_and_twins(self.nodes).min(MAX_PLACES);
         places.filter(|bit| self.is_liar(NodeId(bit + 1))).fold(0, |bits, bit| bits | 1 << bit)

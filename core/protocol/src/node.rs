@@ -193,7 +193,7 @@ pub trait Node: Value + Sized {
     /// | harness | how it keeps the bound |
     /// |---|---|
     /// | simulator | It cuts offset and drift off at the bound. The faults `clock-jump` and `clock-strobe` break the bound. |
-    /// | untimed runs | Odd nodes are ahead by the bound, and even nodes are behind by it. |
+    /// | asynchronous runs | Odd nodes are ahead by the bound, and even nodes are behind by it. |
     /// | model checker | The same. True time passes only when a timer fires, by the bound and a millisecond. |
     /// | real nodes | The clock starts from the machine's wall clock. The operator has to keep that within the bound. |
     fn clock_bound(config: &Self::Config) -> Option<Duration> {

@@ -229,7 +229,7 @@ impl<'a, N> Nodes<'a, N> {
         has_bit(self.liars, place)
     }
 
-    /// Hides the liars, as if they were down.
+    /// Hides the Byzantine nodes, as if they were down.
     #[must_use]
     pub fn correct(self) -> Self {
         Nodes { hidden: self.liars, ..self }

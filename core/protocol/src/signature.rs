@@ -9,9 +9,9 @@ use crate::{Digest, NodeId};
 /// Proves to any node that one node made a statement. [`Effects::sign`](crate::Effects::sign) makes a
 /// signature, and [`Effects::verifies`](crate::Effects::verifies) checks it.
 ///
-/// In simulation, a signature is a hash of the signer and the statement. No simulated liar can forge one: a
-/// node signs only in its own name, and mutations copy signatures but never edit them. Real nodes accept only
-/// Ed25519 signatures.
+/// In simulation, a signature is a hash of the signer and the statement. No simulated Byzantine node can
+/// forge one: a node signs only in its own name, and mutations copy signatures but never edit them. Real
+/// nodes accept only Ed25519 signatures.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Signature(Bytes);
 

@@ -154,13 +154,13 @@ pub struct SweepSettings {
     pub old_disk_share: Option<f64>,
     /// `large_values.share` is the share of the seeds that add a run with large values on slow links.
     pub large_values_share: Option<f64>,
-    /// Whether the only untimed run is that in which a replaced disk boots again.
+    /// Whether the only asynchronous run is that in which a replaced disk boots again.
     pub only_old_disk: bool,
-    /// Whether the untimed runs have as many nodes as the timed run. Otherwise each draws its size.
+    /// Whether the asynchronous runs have as many nodes as the timed run. Otherwise each draws its size.
     pub keeps_size: bool,
-    /// The configuration of the nodes in the untimed runs. By default, each run draws its own.
+    /// The configuration of the nodes in the asynchronous runs. By default, each run draws its own.
     pub node_config: Option<serde_json::Value>,
-    /// The user's `node.*` settings, which the untimed runs apply to that configuration.
+    /// The user's `node.*` settings, which the asynchronous runs apply to that configuration.
     pub node_overrides: Vec<crate::Override>,
 }
 

@@ -50,7 +50,7 @@ pub use extract::{ActionExtractor, RecordedStep};
 
 mod interactive;
 
-// These modules generate random untimed runs for sweeps.
+// These modules generate random asynchronous runs for sweeps.
 mod erased;
 mod seeds;
 mod walk_options;

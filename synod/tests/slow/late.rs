@@ -118,7 +118,7 @@ impl Simulated for RollCall {
     }
 }
 
-/// The first counterexample of the untimed runs of a hundred seeds. It must replay.
+/// The first counterexample of the asynchronous runs of a hundred seeds. It must replay.
 fn counterexample(survives: u8) -> Option<Counterexample> {
     SURVIVES.set(survives);
     let subject = Subject::of::<RollCall>();

@@ -219,7 +219,7 @@ impl<const COUNT: usize> Simulated for Declares<COUNT> {
     fn request(_: ClientId, _: u64, _: &mut Draws) {}
 }
 
-/// Returns which of its two assertions the untimed runs of `Fragile` violate.
+/// Returns which of its two assertions the asynchronous runs of `Fragile` violate.
 fn untimed_faults<const COUNT: usize>() -> Vec<&'static str> {
     let untimed_runs = const { Subject::of::<Declares<COUNT>>().untimed_runs };
     let violations: Vec<_> = (0..30)

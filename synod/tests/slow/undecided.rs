@@ -5,7 +5,7 @@ use synod_lab::explore::Options;
 use crate::{Ask, Register, Server};
 
 /// The register, with a checker that gives up on two answers, and rejects three. With `ONLY_UNTIMED`, it gives
-/// up on the histories of untimed runs instead, whose calls begin at whole milliseconds.
+/// up on the histories of asynchronous runs instead, whose calls begin at whole milliseconds.
 struct Unsure<const ONLY_UNTIMED: bool = false>;
 
 impl<const ONLY_UNTIMED: bool> Algorithm for Unsure<ONLY_UNTIMED> {

@@ -215,8 +215,8 @@ impl Simulated for Bracha {
         event.describe()
     }
 
-    /// A liar's second vote comes again with each `Has`, and its captions would push the votes that count out
-    /// of a diagram.
+    /// A Byzantine node's second vote comes again with each `Has`, and its captions would push the votes that
+    /// count out of a diagram.
     fn caption(event: &BrachaEvent<u64>) -> Option<String> {
         event.describe().caption().filter(|_| !matches!(event, BrachaEvent::Ignored { .. }))
     }

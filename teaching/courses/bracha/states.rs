@@ -15,7 +15,7 @@ pub const RECORDED: Recorded = Recorded(
 
 const N2: NodeId = NodeId(2);
 
-/// The value that the correct servers vote for, and the one that only liars name.
+/// The value that the correct servers vote for, and the one that only Byzantine nodes name.
 const TRUE: u64 = 10;
 const FALSE: u64 = 20;
 

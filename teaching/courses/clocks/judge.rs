@@ -1,4 +1,4 @@
-//! The parts of the lab `clocks`. The judge keeps the past of each event as a set, and needs no clock for
+//! The parts of the lab `clocks`. The grader keeps the past of each event as a set, and needs no clock for
 //! that.
 use std::{cmp::Ordering, collections::BTreeSet, fmt::Display};
 
@@ -55,7 +55,7 @@ pub fn vector_clocks_count_the_past(trial: &Trial) -> Verdict {
     })
 }
 
-/// The judge makes these clocks itself, so that the feedback does not blame `compare` for a wrong `join`.
+/// The grader makes these clocks itself, so that the feedback does not blame `compare` for a wrong `join`.
 pub fn vector_clocks_tell_concurrency(trial: &Trial) -> Verdict {
     for_runs(trial, |events| {
         let stamps = right_stamps(events)?;

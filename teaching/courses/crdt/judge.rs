@@ -1,4 +1,4 @@
-//! The parts of the lab `crdt`. The judge keeps a list of all updates, and works out from it what each
+//! The parts of the lab `crdt`. The grader keeps a list of all updates, and works out from it what each
 //! replica should read. The library's `check_lattice_briefly` tests the laws of the join.
 //!
 //! Each public function checks one graded part of the student's code.
@@ -147,7 +147,7 @@ fn stays_small(run: &Run<Set>) -> Done {
     Ok(())
 }
 
-/// A data type that the judge can change, merge and read.
+/// A data type that the grader can change, merge and read.
 trait Replicated: Clone + Debug + Default + Eq {
     type Change: Copy + Debug;
 
@@ -227,7 +227,7 @@ struct Moment<T> {
     knows: BTreeSet<usize>,
 }
 
-/// Steps are numbered from 1. After each step, the judge checks the value that its replica reads.
+/// Steps are numbered from 1. After each step, the grader checks the value that its replica reads.
 #[derive(Clone, Default)]
 struct Run<T: Replicated> {
     updates: Vec<Update<T>>,

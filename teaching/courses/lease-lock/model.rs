@@ -1,6 +1,6 @@
-//! Puts the student's module into a module of the judge, and runs the model checker on that.
+//! Puts the student's module into a module of the grader, and runs the model checker on that.
 //!
-//! The judge's module knows the student's as the instance `Yours`, so that their names cannot collide.
+//! The grader's module knows the student's as the instance `Yours`, so that their names cannot collide.
 use std::{collections::BTreeSet, fs, io};
 
 use synod_tla::{Engine, Module, Options, TlaError, TraceState, Verdict};
@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use crate::protocol::{Graph, NAMES, Size, State, VARIABLES, list};
 
-/// Cargo and the grader both start the judge in the project's folder.
+/// Cargo and the grader both start the grader in the project's folder.
 const YOURS: &str = "src/Lease.tla";
 
 /// Fails if the module still has the placeholder for this definition.
@@ -104,7 +104,7 @@ Becomes(n) == {becomes}
     pub fn check(&self, formulas: &[&str]) -> Result<Option<Counterexample>, String> {
         let options = Options::default().engine(Some(Engine::TlaChecker)).threads(1).memory(64 << 20);
         let report = self.module.check_with(&options).map_err(|error| match error {
-            // A place in the judge's module or cfg would not help the student, who never sees them.
+            // A place in the grader's module or cfg would not help the student, who never sees them.
             TlaError::BadModule { path, why } if path.file_stem() == self.module.tla.file_stem() => {
                 self.shown(why)
             }
@@ -112,7 +112,7 @@ Becomes(n) == {becomes}
             TlaError::Refused { refusal, .. } if self.module.tla == *refusal.file => {
                 self.shown(refusal.construct)
             }
-            // The whole message would recommend TLC, which the judge never starts.
+            // The whole message would recommend TLC, which the grader never starts.
             TlaError::Refused { refusal, .. } => self.shown(refusal),
             error => self.shown(error),
         })?;
@@ -136,7 +136,7 @@ pub fn value(state: &TraceState, variable: &str) -> String {
     state.state.iter().find(|(name, _)| name == variable).expect("the judge declares it").1.clone()
 }
 
-/// Returns the value of one of the judge's own variables.
+/// Returns the value of one of the grader's own variables.
 pub fn index(state: &TraceState, variable: &str) -> usize {
     value(state, variable).parse().expect("the judge assigns only numbers to it")
 }

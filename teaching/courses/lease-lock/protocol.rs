@@ -1,4 +1,4 @@
-//! The state graph of the handout's protocol, and those of its variants. The judge compares the student's
+//! The state graph of the handout's protocol, and those of its variants. The grader compares the student's
 //! module with these graphs.
 use std::{collections::BTreeMap, fmt};
 

@@ -1,4 +1,4 @@
-//! The names and functions through which the shared code of the judge knows Multi-Paxos.
+//! The names and functions through which the shared code of the grader knows Multi-Paxos.
 use std::{fmt, ops::RangeInclusive};
 
 use paxos_project::{Ballot, Slot};
@@ -23,7 +23,7 @@ pub(crate) const NAME: &str = "my-paxos";
 /// The name of a candidate's request in traces.
 pub(crate) const VOTE: &str = "promise";
 
-/// The judge reads at most this many slots of a server after a step, so that a wrong view cannot stall it.
+/// The grader reads at most this many slots of a server after a step, so that a wrong view cannot stall it.
 pub(crate) const MAX_OPEN_SLOTS: usize = 20_000;
 
 /// The value of a slot: the client and the number of each call in it. The same call may have reached the
@@ -186,7 +186,7 @@ pub(crate) fn first_request(client: ClientId) -> Command {
     Command::Put { key: 0, value: synod_kv::Value::Number(client.0.into()) }
 }
 
-/// Returns the judge's answer to that request, or `None` if the student's code gets the request.
+/// Returns the grader's answer to that request, or `None` if the student's code gets the request.
 pub(crate) fn first_answer(server: &Hosted) -> Option<Answer<Output>> {
     server.has_learned_a_call().then_some(Answer::Done(Output::Done))
 }

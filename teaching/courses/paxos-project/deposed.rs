@@ -3,7 +3,8 @@
 //! A message that says only "my slots up to here are chosen" vouches for the leader's own proposals. If the
 //! leader has learned one of these slots from a higher ballot, its followers take the wrong value for the
 //! chosen one. That needs a late request for missing values, a cut of the leader with a follower, and no
-//! message that reveals the higher ballot. So a script makes the cut, and the judge tries the rest on copies.
+//! message that reveals the higher ballot. So a script makes the cut, and the grader tries the rest on
+//! copies.
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use paxos_project::{View, prelude::Time};

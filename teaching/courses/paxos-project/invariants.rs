@@ -73,7 +73,7 @@ const SLOTS_WITH_LATE_COPIES: Slot = 60;
 /// The checks of a step take about as long as this many steps, because they run copies of servers.
 const COST_OF_THE_CHECKS: u64 = 4;
 
-/// Behind a gap, the learned slots pile up. After each step, the judge reads only this many of them again,
+/// Behind a gap, the learned slots pile up. After each step, the grader reads only this many of them again,
 /// and the others when they are applied.
 const REREAD_SLOTS: Slot = 16;
 

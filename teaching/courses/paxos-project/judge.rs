@@ -1,7 +1,7 @@
 //! The parts of the lab `paxos-project`. Each public function checks one, and its name begins with its
 //! milestone.
 //!
-//! The judge knows none of the student's types. `shared` hides them, and `algorithm` tells it about Paxos.
+//! The grader knows none of the student's types. `shared` hides them, and `algorithm` tells it about Paxos.
 //! `invariants` checks the handout's rules after each step of every run. Each part asks for progress, so code
 //! that does nothing passes none.
 use synod_simulator::{Delay, Fault};

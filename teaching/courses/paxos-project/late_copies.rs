@@ -2,7 +2,7 @@
 //!
 //! A late message often does harm at only one moment. For example, an old `Accepted` must arrive while the
 //! same server leads again, and waits for votes in the same slot. Random runs hardly ever hit that moment. The
-//! network may delay a message for any time, so the judge tries every moment. It also tries the server's own
+//! network may delay a message for any time, so the grader tries every moment. It also tries the server's own
 //! old messages, because the reply to one may look like the reply to a new one.
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -17,7 +17,7 @@ use crate::{
     shared::{checks::Checked, erased::Packet, hosted::Hosted},
 };
 
-/// The judge keeps this many different messages to each server.
+/// The grader keeps this many different messages to each server.
 const KEPT: usize = 40;
 
 /// A server gets the late messages after at most this many steps in each ballot. The first steps are those
@@ -37,7 +37,7 @@ pub(crate) struct LateCopies {
 #[derive(Clone)]
 struct Sent {
     from: NodeId,
-    /// The sender's promise stands for the ballot of the message, which the judge cannot read.
+    /// The sender's promise stands for the ballot of the message, which the grader cannot read.
     ballot: Ballot,
     packet: Packet,
 }

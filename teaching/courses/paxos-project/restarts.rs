@@ -89,7 +89,7 @@ impl Checking<'_> {
         promise.into_iter().chain(self.changes.votes.iter().map(|(_, ballot)| *ballot))
     }
 
-    /// Returns whether the step's reply to the proposer of a ballot comes before this effect. The judge does
+    /// Returns whether the step's reply to the proposer of a ballot comes before this effect. The grader does
     /// not know the messages, so it takes the last one to that server for the reply.
     fn is_reported(&self, ballot: Ballot, effect: usize) -> bool {
         let is_to_proposer =

@@ -1,7 +1,7 @@
 //! The rules for phase 2 and for learning, in each slot (§2.2 and §2.3 of *Paxos Made Simple*).
 //!
-//! The judge records each vote, that is, each proposal that an acceptor has accepted. A ballot is *binding* in
-//! a slot if it has chosen its value, or still can. Higher ballots must then propose that value, and its
+//! The grader records each vote, that is, each proposal that an acceptor has accepted. A ballot is *binding*
+//! in a slot if it has chosen its value, or still can. Higher ballots must then propose that value, and its
 //! voters must not forget it. No rule concerns the other ballots, so a design may drop their votes.
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The names and functions through which the shared code of the judge knows Raft.
+//! The names and functions through which the shared code of the grader knows Raft.
 use raft_project::{Index, Term};
 use serde::{Deserialize, Serialize};
 use synod_kv::{Command, Output};
@@ -122,7 +122,7 @@ pub(crate) fn first_request(_: ClientId) -> Command {
     Command::Get { key: 0 }
 }
 
-/// Returns the judge's answer to that request. The student's code never sees it.
+/// Returns the grader's answer to that request. The student's code never sees it.
 pub(crate) fn first_answer(server: &Hosted) -> Option<Answer<Output>> {
     Some(if server.is_leader() { Answer::Done(Output::Value(None)) } else { Answer::Elsewhere(None) })
 }
@@ -158,7 +158,7 @@ pub(crate) fn disagreement(nodes: Nodes<'_, Hosted>) -> Option<String> {
     None
 }
 
-/// The judge does not see an entry's command, so a cell shows its term.
+/// The grader does not see an entry's command, so a cell shows its term.
 pub(crate) fn rows(server: &Hosted) -> Vec<Row> {
     let view = server.view;
     vec![Row::log("log", view.snapshot_index as u64 + 1..=view.last_log_index as u64, &|index| {

@@ -1,7 +1,7 @@
 //! The parts of the lab `raft-project`. Each public function checks one, and its name begins with its
 //! milestone.
 //!
-//! The judge knows none of the student's types. `shared` hides them, and `algorithm` tells it about Raft.
+//! The grader knows none of the student's types. `shared` hides them, and `algorithm` tells it about Raft.
 //! `invariants` checks the handout's rules after each step of every run, and `rare` plays scripted faults.
 //! Each part asks for progress, so code that does nothing passes none.
 use synod_teaching_judge::{Trial, Verdict};

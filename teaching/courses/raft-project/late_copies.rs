@@ -2,7 +2,7 @@
 //!
 //! An acknowledgement of an earlier term does harm only if the server has lost entries in between, leads
 //! again, and gets it at the right moment. Random runs reach the first two conditions, and hardly ever all
-//! three. The network may delay a duplicate for any time, so the judge tries every moment.
+//! three. The network may delay a duplicate for any time, so the grader tries every moment.
 use std::collections::{BTreeMap, VecDeque};
 
 use raft_project::{Index, Term, View, prelude::Time};
@@ -14,7 +14,7 @@ use crate::{
     shared::{checks::Checked, erased::Packet, hosted::Hosted, tried},
 };
 
-/// The judge keeps this many of the last messages of a term.
+/// The grader keeps this many of the last messages of a term.
 const KEPT: usize = 200;
 
 #[derive(Clone, Default)]

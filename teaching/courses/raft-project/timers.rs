@@ -1,9 +1,9 @@
 //! Checks when a server resets its election timer (Figure 2 of the Raft paper, the rules for followers), in
 //! runs whose timers are on time.
 //!
-//! The judge does not know which timer that is, and a server may count ticks or read the clock instead. So it
-//! looks for the harm. A missing reset makes a server depose a leader that it has just heard or voted for. A
-//! reset too many lets a useless message prevent an election.
+//! The grader does not know which timer that is, and a server may count ticks or read the clock instead. So
+//! it looks for the harm. A missing reset makes a server depose a leader that it has just heard or voted for.
+//! A reset too many lets a useless message prevent an election.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -44,7 +44,7 @@ struct Timers {
     deposed: BTreeMap<(Term, NodeId), String>,
 }
 
-/// The state in which a server has sent a message, which is all that the judge knows of its meaning.
+/// The state in which a server has sent a message, which is all that the grader knows of its meaning.
 #[derive(Clone, Copy, PartialEq)]
 enum Origin {
     /// The server stands in this term.

@@ -106,7 +106,7 @@ pub fn old_news_changes_nothing(_: &Trial) -> Verdict {
         cluster.deliver(2, 1, "Ping")?;
         expect_belief(cluster, 1, 2, Suspect, 0)
     })?;
-    // The judge makes the refutation of n2 itself, so that this part does not depend on `refute`.
+    // The grader makes the refutation of n2 itself, so that this part does not depend on `refute`.
     check_claim(|| {
         let n1 = told(&[(2, Alive, 1), (2, Suspect, 0)]);
         expect_refuted(&n1, "a late update says that n2 is suspect@0")

@@ -60,7 +60,7 @@ const SHRINKING_STEPS: u64 = 1_000_000;
 pub(crate) enum Run<'a> {
     /// A simulation, with the settings of its nodes.
     Timed(&'a Config, &'a Json),
-    /// The untimed runs of a sweep's seed.
+    /// The asynchronous runs of a sweep's seed.
     Untimed(&'a Config),
     Actions(&'a Counterexample),
 }

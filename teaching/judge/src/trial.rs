@@ -207,7 +207,7 @@ impl Sweep {
         draw(self.subject, seed, &self.options.faults, &self.options.overrides)
     }
 
-    /// Shrinks the failure of a seed's timed run, or else that of its untimed runs.
+    /// Shrinks the failure of a seed's timed run, or else that of its asynchronous runs.
     fn shrink_seed(&self, seed: u64) -> Option<Counterexample> {
         let config = self.config(seed);
         let timed = search::investigate(self.subject, &config, &(self.subject.random_node_settings)(&config));

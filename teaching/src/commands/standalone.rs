@@ -42,7 +42,7 @@ pub fn standalone(judge: Option<Judge>) -> ExitCode {
         LabCommand::Status { .. } | LabCommand::Hint { .. } | LabCommand::Grade(_) => {
             args.path.clone().map_or_else(labs_around, Ok)
         }
-        // The judge runs in the build directory, and reads no lab.
+        // The grader runs in the build directory, and reads no lab.
         LabCommand::Judge { .. } => Ok(PathBuf::new()),
         _ => Err(Error::Usage(format!("this program has only the subcommands {}", SUBCOMMANDS.join(", ")))),
     };

@@ -11,14 +11,14 @@ pub(super) const PACKAGE: &str = "synod-grader";
 pub(super) const FOLDER: &str = "given/grader";
 pub(crate) const LABS: &str = "given/labs";
 
-/// Returns the package of the program, with the judge of the open labs if `has_judge` is set.
+/// Returns the package of the program, with the grader of the open labs if `has_judge` is set.
 pub(super) fn package(checkout: &Checkout, has_judge: bool) -> Result<(Files, Needs)> {
     let workspace = Workspace::read(checkout.root())?;
     let mut needs = Needs { members: vec![FOLDER.into()], ..Needs::default() };
     needs.dependencies.push(workspace.inherited("synod-teaching")?);
     if has_judge {
         needs.dependencies.push(workspace.inherited("synod-teaching-open-judge")?);
-        // The judge spends its time on the nodes' JSON, and must stay within the time limit of a part.
+        // The grader spends its time on the nodes' JSON, and must stay within the time limit of a part.
         needs.profiles += "serde_json.opt-level = 2\n";
     }
     let dependencies: String =

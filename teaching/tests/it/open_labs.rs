@@ -121,7 +121,7 @@ mod grading {
         }
     }
 
-    /// A student's project, and the judge that grading it has built.
+    /// A student's project, and the grader that grading it has built.
     struct Student {
         project: PathBuf,
         judge: PathBuf,

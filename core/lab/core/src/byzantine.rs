@@ -1,12 +1,12 @@
-//! Draws from a seed which nodes of a run are Byzantine (the liars), and how they misbehave. The shrinker
-//! also gets simpler plans here.
+//! Draws from a seed which nodes of a run are Byzantine, and how they misbehave. The
+//! shrinker also gets simpler plans here.
 //!
 //! The user's `liars.*` settings (`Lying`) become a plan (`Liars`) with two kinds of misbehaviour:
 //!
-//! 1. Twins: a liar runs as two copies with one identity, and so equivocates. Each `Split` lists the nodes
-//!    that hear the second copy for a period.
-//! 2. Mutations: a rule changes one in `one_in` of a liar's messages to some receivers, or composes new ones
-//!    from earlier messages.
+//! 1. Twins: a Byzantine node runs as two copies with one identity, and so equivocates. Each `Split` lists
+//!    the nodes that hear the second copy for a period.
+//! 2. Mutations: a rule changes one in `one_in` of a Byzantine node's messages to some receivers, or composes
+//!    new ones from earlier messages.
 //!
 //! Lists from which a value is drawn repeat the values that should be more likely.
 use synod_protocol::{
@@ -26,18 +26,19 @@ pub(crate) use stored::{plan_in, with_plan, without_plan};
 /// The prefix of the settings for Byzantine nodes.
 pub(crate) const PREFIX: &str = "liars.";
 
-/// Gives the liars a random stream of their own, so that drawing them changes no other choice of the seed.
-/// `draw.rs` has the other keys.
+/// Gives the Byzantine nodes a random stream of their own, so that drawing them changes no other choice of
+/// the seed. `draw.rs` has the other keys.
 const LIARS_KEY: u64 = 1_054;
 
-/// The facts about an algorithm from which the lab draws its liars.
+/// The facts about an algorithm from which the lab draws its Byzantine nodes.
 #[derive(Clone, Copy, Debug)]
 pub struct ByzantineModel {
-    /// Says, for a cluster of this size, how many liars the algorithm tolerates and which nodes never lie.
+    /// Says, for a cluster of this size, how many Byzantine nodes the algorithm tolerates and which nodes
+    /// never lie.
     byzantine: fn(u32) -> Byzantine,
     /// The kinds of message that a rule can single out.
     kinds: &'static [&'static str],
-    /// Whether the algorithm can build new messages from those that a liar has seen.
+    /// Whether the algorithm can build new messages from those that a Byzantine node has seen.
     pub(crate) composes: bool,
     /// The function that applies a mutation to a message of this algorithm.
     pub(crate) mutator: Mutator,
@@ -61,8 +62,8 @@ impl ByzantineModel {
     }
 
     /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings,
-    /// `seed_may_add_liars` lets the seed add as many liars as the algorithm tolerates. Unsatisfiable
-    /// settings stay set, and [`Config::check`] rejects them.
+    /// `seed_may_add_liars` lets the seed add as many Byzantine nodes as the algorithm tolerates.
+    /// Unsatisfiable settings stay set, and [`Config::check`] rejects them.
     pub(crate) fn plan(&self, config: &mut Config, seed_may_add_liars: bool) {
         let nodes = config.nodes;
         // `Site::Swarm` selects the random streams from which a seed draws its configuration, as in swarm
@@ -93,20 +94,20 @@ impl ByzantineModel {
         }
 
         let nodes_needed_to_serve = *config.tolerance.needed.get_or_insert(majority(nodes as usize) as u32);
-        // A node that loses its disk is as faulty as a liar, so both come out of one budget.
+        // A node that loses its disk is as faulty as a Byzantine node, so both come out of one budget.
         config.disk.damaged_at_most.get_or_insert(nodes.saturating_sub(nodes_needed_to_serve + liars));
-        // A wipe replaces a disk by an empty one. Runs with liars schedule none.
+        // A wipe replaces a disk by an empty one. Runs with Byzantine nodes schedule none.
         let fault_schedules = &mut config.nemesis.strikes;
         fault_schedules.remove(&Fault::Wipe);
-        // With more liars than it tolerates, the algorithm need not make progress, so the liveness check is
-        // turned off.
+        // With more Byzantine nodes than it tolerates, the algorithm need not make progress, so the liveness
+        // check is turned off.
         if liars > tolerated {
             config.liveness.operations = 0;
         }
     }
 
-    /// Draws a plan from the settings; `None` if the cluster cannot have these liars. The model checker
-    /// passes no `faults_end`, and gets a plan that depends neither on time nor on earlier messages.
+    /// Draws a plan from the settings; `None` if the cluster cannot have these Byzantine nodes. The model
+    /// checker passes no `faults_end`, and gets a plan that depends neither on time nor on earlier messages.
     pub(crate) fn draw_plan(
         &self,
         settings: &Lying,
@@ -130,7 +131,7 @@ impl ByzantineModel {
         if is_timed && draws.chance(0.5) {
             draws.shuffle(&mut liars);
         }
-        // The user may name the first liar.
+        // The user may name the first Byzantine node.
         if let Some(first) = settings.first {
             let index = liars.iter().position(|id| id.0 == first)?;
             liars.rotate_left(index);
@@ -153,8 +154,8 @@ impl ByzantineModel {
         }
 
         for &liar in &liars[..mutating_liars] {
-            // A mutating liar may get only the rule `COMPOSE`: it then keeps every message, and builds new
-            // ones from their signed parts.
+            // A mutating Byzantine node may get only the rule `COMPOSE`: it then keeps every message, and
+            // builds new ones from their signed parts.
             if self.composes && is_timed && draws.chance(0.5) {
                 let rule = self.draw_mutation(liar, nodes, is_timed, draws);
                 let all = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
@@ -170,11 +171,12 @@ impl ByzantineModel {
         Some(plan)
     }
 
-    /// Draws one rule for a liar. Unless `is_timed`, the rule is for the model checker: it applies every time
-    /// and remembers no messages.
+    /// Draws one rule for a Byzantine node. Unless `is_timed`, the rule is for the model checker: it applies
+    /// every time and remembers no messages.
     fn draw_mutation(&self, liar: NodeId, nodes: u32, is_timed: bool, draws: &mut Draws) -> Mutation {
         use Change::{Decrement, Drop, Earlier, Flip, Increment, Repeat, Silence};
-        // This change takes its data from the liar's earlier messages, of which it remembers this many.
+        // This change takes its data from the Byzantine node's earlier messages, of which it remembers this
+        // many.
         let earlier = Earlier { remembers: if is_timed { 12 } else { 0 } };
         // `Silence` withholds the message. The others edit a part of it: a number, a flag (`Flip`), or a
         // collection (`Drop`, `Repeat`).

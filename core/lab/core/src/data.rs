@@ -86,15 +86,15 @@ pub enum RunKind {
     Mixed,
     /// A timed run with large values on slow links.
     LargeValues,
-    /// An untimed run with random partitions and faults.
+    /// An asynchronous run with random partitions and faults.
     Walk,
-    /// An untimed run in which old replies answer new requests.
+    /// An asynchronous run in which old replies answer new requests.
     LateReplies,
-    /// An untimed run in which rivals take turns with the same voters.
+    /// An asynchronous run in which rivals take turns with the same voters.
     Race,
-    /// An untimed run in which a replaced disk boots again.
+    /// An asynchronous run in which a replaced disk boots again.
     OldDisk,
-    /// Untimed runs that continue from rare states.
+    /// Asynchronous runs that continue from rare states.
     GuidedSearch,
 }
 

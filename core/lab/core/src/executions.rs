@@ -1,8 +1,8 @@
 //! Records when a cluster executes each call, which spares the linearizability checker its search.
 //!
-//! Clients abandon most calls of an untimed run, and any subset of those may have taken effect in any order.
-//! The replicas' session tables show which did, when, and with what output. That is only a hint: it narrows
-//! the history, and an order of the narrowed history is also one of the original.
+//! Clients abandon most calls of an asynchronous run, and any subset of those may have taken effect in any
+//! order. The replicas' session tables show which did, when, and with what output. That is only a hint: it
+//! narrows the history, and an order of the narrowed history is also one of the original.
 use std::collections::BTreeMap;
 
 use synod_protocol::{

@@ -20,7 +20,7 @@ use synod_model_check::Cluster;
 
 use crate::{Simulated, conform::Conforms, explore::Explored, subject, untimed_runs};
 
-/// Instantiates the loops of timed runs, untimed runs and real nodes.
+/// Instantiates the loops of timed runs, asynchronous runs and real nodes.
 pub fn simulated<A: Simulated>() {
     // Taking a function's address makes rustc compile it. None of these functions is called here.
     black_box(subject::timed_run::<A> as *const ());

@@ -52,8 +52,8 @@ pub struct Load<N: Node> {
     generate: Arc<RequestGenerator<N>>,
     /// This function copies an earlier response into a new request, such as a lock's token into a write.
     reuse_response: Option<ReuseResponse<N>>,
-    /// Overrides the time within which calls must succeed in the final, fault-free phase of an untimed run.
-    /// If it is set, clients also follow redirects in that phase.
+    /// Overrides the time within which calls must succeed in the final, fault-free phase of an asynchronous
+    /// run. If it is set, clients also follow redirects in that phase.
     #[doc(hidden)]
     pub serves_within: Option<Duration>,
 }

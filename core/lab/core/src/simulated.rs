@@ -237,7 +237,8 @@ pub trait Simulated: Algorithm {
     const FAULTS: &'static [Fault] = &Fault::DEFAULT;
 
     /// Whether safety depends on the length of a timer, as with a lease. Sweeps then skip all runs in which a
-    /// timer may fire at any moment: each seed's untimed runs, and the search for an untimed counterexample.
+    /// timer may fire at any moment: each seed's asynchronous runs, and the search for an untimed
+    /// counterexample.
     const TRUSTS_TIMERS: bool = false;
 
     /// Overrides [`tolerance`](Self::tolerance) for a workload that needs more nodes.
@@ -521,8 +522,8 @@ pub trait Simulated: Algorithm {
     // ---- Third-party libraries ----
     // These hidden members serve the nodes that wrap another project's implementation.
 
-    /// The timers of a node that counts ticks, and flushes its inputs a little later. The untimed runs fire
-    /// them as often as it needs.
+    /// The timers of a node that counts ticks, and flushes its inputs a little later. The asynchronous runs
+    /// fire them as often as it needs.
     #[doc(hidden)]
     const TICK_AND_FLUSH: Option<[<Self::Node as Node>::Timer; 2]> = None;
 

@@ -4,8 +4,8 @@
 //! all algorithms. Only the functions here need the node's own type. They take the simulator's settings as a
 //! `Config`, and those of the nodes as `Json`.
 //!
-//! A seed has one timed run, in virtual time, and several untimed runs, which are lists of actions such as
-//! deliveries and crashes.
+//! A seed has one timed run, in virtual time, and several asynchronous runs, which are lists of actions such
+//! as deliveries and crashes.
 use std::{cell::RefCell, io::Write, time::Duration};
 
 use serde_json::Value as Json;
@@ -61,7 +61,7 @@ pub struct Subject {
     pub mixing: Mixing,
     /// Says at which scale the algorithm promises progress with large values, if it does.
     pub large_values: fn() -> Option<Scale>,
-    /// The reason why sweeps make no untimed runs of this algorithm, if they make none.
+    /// The reason why sweeps make no asynchronous runs of this algorithm, if they make none.
     pub why_only_timed: Option<&'static str>,
     /// The crate with the adapter, if the algorithm is a third-party library. A generated regression test calls
     /// the function `cluster` at its root, because all libraries share one type of algorithm.
@@ -89,7 +89,7 @@ pub struct Subject {
 
     /// Runs a seed of a sweep, with these settings of the nodes, or those that it draws.
     pub timed_run: fn(&Config, Option<&Json>) -> Result<TimedRun, ConfigError>,
-    /// Makes the untimed runs of the seed, with its guided search if it has one, and returns what they
+    /// Makes the asynchronous runs of the seed, with its guided search if it has one, and returns what they
     /// violate.
     pub untimed_runs: fn(&Config, SearchProgress<'_>) -> Option<Violation>,
     /// Makes the same runs, and shrinks the violation that one ends in.
@@ -135,7 +135,7 @@ pub struct Subject {
 pub type SearchProgress<'a> = &'a mut dyn FnMut(Searched) -> bool;
 
 impl Subject {
-    /// Turns the untimed runs and their shrinking off. Sweeps report the reason.
+    /// Turns the asynchronous runs and their shrinking off. Sweeps report the reason.
     #[must_use]
     pub fn without_untimed_runs(self, reason: &'static str) -> Subject {
         Subject {

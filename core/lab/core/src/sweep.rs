@@ -1,10 +1,11 @@
 //! Runs a small simulation for each of many seeds, and shrinks the first violation to a counterexample.
 //!
-//! Each seed draws a cluster and faults, and makes a timed run. It may add untimed runs, which order messages
-//! and timers freely, a mixed run, whose nodes differ in their settings, and a run with large values on slow
-//! links. Failures count as one if they have the same property and, for a panic, the same source line.
+//! Each seed draws a cluster and faults, and makes a timed run. It may add asynchronous runs, which order
+//! messages and timers freely, a mixed run, whose nodes differ in their settings, and a run with large values
+//! on slow links. Failures count as one if they have the same property and, for a panic, the same source
+//! line.
 //!
-//! The untimed runs may include a guided search, which continues from rarely seen states.
+//! The asynchronous runs may include a guided search, which continues from rarely seen states.
 use std::{
     collections::BTreeSet,
     ops::ControlFlow,

@@ -1,9 +1,9 @@
-//! The untimed runs of each seed of a sweep: a few random walks, one run with late replies, a few races, and
-//! sometimes a guided search or a run in which a replaced disk boots again.
+//! The asynchronous runs of each seed of a sweep: a few random walks, one run with late replies, a few races,
+//! and sometimes a guided search or a run in which a replaced disk boots again.
 //!
-//! In an untimed run, any message may be delayed without bound. Single faults rarely lead to two leaders, or
-//! to a reply that arrives after the term has changed or a disk was replaced. These schedules reach such
-//! cases within thousands of seeds.
+//! In an asynchronous run, any message may be delayed without bound. Single faults rarely lead to two
+//! leaders, or to a reply that arrives after the term has changed or a disk was replaced. These schedules
+//! reach such cases within thousands of seeds.
 //!
 //! Each kind of run draws a `Setup` (the cluster and its settings), boots it with an observer of the
 //! invariants, generates actions, and checks the result. A check of liveness appends a fault-free phase, in
@@ -27,10 +27,11 @@ use setup::{Checks, Setup};
 
 mod guided;
 
-/// A run whose history got no verdict ends the seed's untimed runs under this name, and leaves the seed undecided.
+/// A run whose history got no verdict ends the seed's asynchronous runs under this name, and leaves the seed
+/// undecided.
 pub(crate) const HISTORIES_ARE_DECIDED: &str = "Every history gets a verdict";
 
-/// The totals of some untimed runs.
+/// The totals of some asynchronous runs.
 #[derive(Default)]
 pub(crate) struct Totals {
     pub(crate) steps: u64,
@@ -40,14 +41,14 @@ pub(crate) struct Totals {
     pub(crate) undecided: Option<String>,
 }
 
-/// Returns the violation of this seed's untimed runs, if any. The guided search calls `progress`, and stops
-/// if that returns `false`.
+/// Returns the violation of this seed's asynchronous runs, if any. The guided search calls `progress`, and
+/// stops if that returns `false`.
 #[inline(never)]
 pub(crate) fn violation<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<Violation> {
     first_failure::<A>(config, &mut Totals::default(), progress).map(|((found, _), _)| found.violation)
 }
 
-/// Makes the untimed runs of this seed, and shrinks the violation that one ends in.
+/// Makes the asynchronous runs of this seed, and shrinks the violation that one ends in.
 pub(crate) fn shrunk_violation<A: Simulated>(config: &Config) -> Option<(Found, RunKind)> {
     let ((found, node_config), kind) = first_failure::<A>(config, &mut Totals::default(), &mut |_| true)?;
     if found.violation.property == HISTORIES_ARE_DECIDED {
@@ -57,8 +58,8 @@ pub(crate) fn shrunk_violation<A: Simulated>(config: &Config) -> Option<(Found, 
     Some((shrink::<A>(found, Some(config.seed), node_config, byzantine_plan, SHRINK_BUDGET)?, kind))
 }
 
-/// Makes the untimed runs of this seed and the following ones, and then a guided search, until a run fails or
-/// all have taken `max_steps`. `should_continue` gets the steps so far.
+/// Makes the asynchronous runs of this seed and the following ones, and then a guided search, until a run
+/// fails or all have taken `max_steps`. `should_continue` gets the steps so far.
 pub(crate) fn sample<A: Simulated>(
     mut config: Config,
     max_steps: u64,

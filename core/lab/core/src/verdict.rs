@@ -1,8 +1,8 @@
 //! The checks of a run: its invariants, its consistency guarantee, and liveness after the faults end.
 //!
 //! `CheckedRun` checks a timed run after its end, and [`RunResult`] is the result. `UntimedChecker` builds
-//! and checks the cluster of an untimed run. It implements the simulator's trait `Judge`, through which the
-//! shrinker replays lists of actions.
+//! and checks the cluster of an asynchronous run. It implements the simulator's trait `Judge`, through which
+//! the shrinker replays lists of actions.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -232,7 +232,7 @@ pub(crate) fn algorithm_survives_wipe<A: Simulated>(config: &ConfigOf<A>, nodes:
         && A::groups(config).iter().all(|group| group.can_spare(node, &already_lost))
 }
 
-/// Builds the cluster of an untimed run, and checks the run.
+/// Builds the cluster of an asynchronous run, and checks the run.
 pub(crate) struct UntimedChecker<A: Simulated> {
     /// The size of the cluster that the settings are for.
     pub(crate) nodes: u32,
@@ -261,7 +261,7 @@ pub(crate) fn serves_with<A: Simulated>(up: usize, nodes: usize) -> bool {
     A::tolerance(nodes as u32).needed.is_none_or(|needed| needed as usize <= up)
 }
 
-/// The number of clients in an untimed run. It suffices for one client to observe another's writes.
+/// The number of clients in an asynchronous run. It suffices for one client to observe another's writes.
 pub(crate) const CLIENTS: u32 = 3;
 
 impl<A: Simulated> UntimedChecker<A> {

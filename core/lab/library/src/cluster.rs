@@ -66,8 +66,8 @@ type BootFn = dyn Fn(&Boot) -> AnyAdapter + Send + Sync;
 type VotersFn = dyn Fn(&dyn Any) -> Vec<u64> + Send + Sync;
 type LabelFn = dyn Fn(&[u8]) -> String + Send + Sync;
 
-/// The faults that every untimed run implies, because it delivers messages and crashes nodes at will. The
-/// same holds for a counterexample that was shrunk to a list of actions.
+/// The faults that every asynchronous run implies, because it delivers messages and crashes nodes at will.
+/// The same holds for a counterexample that was shrunk to a list of actions.
 const UNTIMED_FAULTS: [Fault; 6] =
     [Fault::Loss, Fault::Duplication, Fault::Delay, Fault::Partition, Fault::Crash, Fault::Pause];
 
@@ -166,8 +166,8 @@ impl Cluster {
     }
 
     /// Injects only these classes of faults. Each seed draws some of them. Without any of `Loss`,
-    /// `Duplication`, `Delay`, `Partition`, `Crash` and `Pause`, a seed leaves out its untimed runs, and a
-    /// counterexample keeps its times.
+    /// `Duplication`, `Delay`, `Partition`, `Crash` and `Pause`, a seed leaves out its asynchronous runs, and
+    /// a counterexample keeps its times.
     ///
     /// # Panics
     /// Panics if `Fault::Wipe` is among them.
@@ -355,7 +355,7 @@ impl Cluster {
     }
 
     /// Returns the lab's function table for this cluster. If the test excludes a fault of `UNTIMED_FAULTS`,
-    /// the table makes no untimed runs, and never shrinks a failure to a list of actions.
+    /// the table makes no asynchronous runs, and never shrinks a failure to a list of actions.
     fn subject(&self) -> Subject {
         const DEFAULT: Subject = Subject::of::<AnyLibrary>();
         let min_nodes = self.sizes.iter().copied().min().unwrap_or(DEFAULT.min_nodes);

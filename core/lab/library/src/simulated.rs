@@ -29,8 +29,8 @@ use crate::{
 
 pub(crate) struct AnyLibrary;
 
-/// An untimed run has only a dozen calls, so a stale read shows only if they share their key. Timed runs draw
-/// their workload.
+/// An asynchronous run has only a dozen calls, so a stale read shows only if they share their key. Timed runs
+/// draw their workload.
 static ONE_KEY: LazyLock<Workload> = LazyLock::new(|| {
     let keys = 1;
     let reads_percent = 50;
@@ -79,8 +79,8 @@ impl Algorithm for AnyLibrary {
 
 impl Simulated for AnyLibrary {
     const FAULTS: &'static [Fault] = &Fault::WITH_DISCONNECT;
-    /// A library counts ticks and processes its inputs in batches, so untimed runs must fire these two timers
-    /// as often as it needs.
+    /// A library counts ticks and processes its inputs in batches, so asynchronous runs must fire these two
+    /// timers as often as it needs.
     const TICK_AND_FLUSH: Option<[Timer; 2]> = Some([Timer::Tick, Timer::Flush]);
     /// A clone of a hosted node cannot take steps.
     const CAN_BE_CLONED: bool = false;

@@ -1,8 +1,8 @@
 //! The part of [`Effects`] that signs statements and executes the plan of the [`Liars`].
 //!
-//! A liar is a Byzantine node. It runs the correct code, and the plan's rules then change or withhold its
-//! messages. It may also have a twin: a second copy with the same identity. The harness addresses each copy
-//! by an id of its own, called its place, while nodes see only identities.
+//! A Byzantine node runs the correct code, and the plan's rules then change or
+//! withhold its messages. It may also have a twin: a second copy with the same identity. The harness
+//! addresses each copy by an id of its own, called its place, while nodes see only identities.
 use alloc::{boxed::Box, sync::Arc, vec::Vec};
 use core::{hash::Hasher, mem};
 
@@ -12,7 +12,7 @@ use crate::{
     liars::{Change, Liars, Mutation},
 };
 
-/// A plan, with the messages that each liar has seen.
+/// A plan, with the messages that each Byzantine node has seen.
 #[derive(Clone, Debug)]
 pub(super) struct Lying<M> {
     plan: Liars,

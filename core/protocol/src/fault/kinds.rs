@@ -156,7 +156,7 @@ impl Fault {
     }
 
     /// Returns the classes that are injected on a schedule, which are all but the continuous ones and
-    /// `old-disk`. Only untimed runs have that one.
+    /// `old-disk`. Only asynchronous runs have that one.
     pub fn scheduled() -> impl Iterator<Item = Fault> {
         let timed = Fault::ALL.iter().copied().filter(|fault| *fault != Fault::OldDisk);
         timed.filter(|fault| fault.timing() != Timing::Continuous)

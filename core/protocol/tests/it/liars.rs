@@ -1,9 +1,9 @@
-//! `Effects` executes the plan of the liars, and no node signs in another's name.
+//! `Effects` executes the plan of the Byzantine nodes, and no node signs in another's name.
 //!
-//! Liars are Byzantine nodes. `Liars::with_twins(4, &[NodeId(1)])` gives n1, in a cluster of four, a twin: a
-//! second copy with n1's identity. The harness addresses copies by place, and the twin is at place 5. During
-//! a `Split`, the nodes in `side` talk to the twin, those in `both` to either copy, and the rest to the
-//! original.
+//! `Liars::with_twins(4, &[NodeId(1)])` gives n1, in a cluster of four,
+//! a twin: a second copy with n1's identity. The harness addresses copies by place, and the twin is at place
+//! 5. During a `Split`, the nodes in `side` talk to the twin, those in `both` to either copy, and the rest to
+//!    the original.
 use std::{any::Any, time::Duration};
 
 use insta::assert_snapshot;

@@ -1,15 +1,15 @@
-//! The Byzantine faults of a run: the settings that ask for liars, and the plan that the caller draws from
-//! them.
+//! The Byzantine faults of a run: the settings that ask for Byzantine nodes, and the plan that the caller
+//! draws from them.
 //!
-//! A liar is a Byzantine node. It runs the correct code, but either its messages are mutated, or it has a
-//! twin: a second copy with the same identity and its own state, so that the pair can equivocate.
+//! A Byzantine node runs the correct code, but either its messages are mutated, or it
+//! has a twin: a second copy with the same identity and its own state, so that the pair can equivocate.
 use serde::{Deserialize, Serialize};
 use synod_protocol::liars::Liars;
 
 use super::{Config, ConfigError};
 
-/// The liars of a run. The simulator follows only the plan. The caller knows which nodes may lie, so it turns
-/// the settings into a plan and clears them.
+/// The Byzantine nodes of a run. The simulator follows only the plan. The caller knows which nodes may lie,
+/// so it turns the settings into a plan and clears them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Lying {
@@ -19,7 +19,7 @@ pub struct Lying {
     /// How many nodes mutate their messages. Nodes with twins come first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mutations: Option<u32>,
-    /// The number of the first liar; `None`: the seed chooses.
+    /// The number of the first Byzantine node; `None`: the seed chooses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first: Option<u32>,
     /// The numbers of the nodes that talk to the twins for the whole run; `None`: the seed chooses.

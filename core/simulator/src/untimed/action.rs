@@ -1,5 +1,5 @@
-//! The actions of an untimed run, in which only their order matters, so that a failing run can be shrunk and
-//! replayed.
+//! The actions of an asynchronous run, in which only their order matters, so that a failing run can be shrunk
+//! and replayed.
 use std::{borrow::Cow, fmt};
 
 use serde::{Deserialize, Serialize};
@@ -7,7 +7,7 @@ use synod_protocol::{Answer, Caller, ClientId, Input, Node, NodeId, Place};
 
 use super::flights::{Content, digest};
 
-/// One action of an untimed run. It is skipped if it is not enabled.
+/// One action of an asynchronous run. It is skipped if it is not enabled.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "", rename_all = "snake_case")]
 pub enum Action<N: Node> {

@@ -64,7 +64,7 @@ const MAX_HELD: usize = 24;
 
 fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let all_nodes = cluster.ids();
-    // Each kind of untimed run derives its own random generator from the seed.
+    // Each kind of asynchronous run derives its own random generator from the seed.
     let mut draws = Purpose::LateReplies.draws(seed);
     let client = cluster.any_client(&mut draws);
     let episodes = [1, 1, 2, 3][draws.below(4) as usize];

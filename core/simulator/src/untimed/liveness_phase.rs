@@ -1,9 +1,9 @@
-//! The fault-free phase after an untimed run: all nodes are up and connected, and time advances. Every client
-//! must get a response.
+//! The fault-free phase after an asynchronous run: all nodes are up and connected, and time advances. Every
+//! client must get a response.
 //!
-//! An untimed run delivers messages, fires timers and crashes nodes in an arbitrary order. The run may end in
-//! a state that violates no invariant but is stuck, because a node waits for a reply that will never come. No
-//! step shows that, but unanswered calls do.
+//! An asynchronous run delivers messages, fires timers and crashes nodes in an arbitrary order. The run may
+//! end in a state that violates no invariant but is stuck, because a node waits for a reply that will never
+//! come. No step shows that, but unanswered calls do.
 use std::time::Duration;
 
 use synod_protocol::{Answer, ClientId, Node, NodeId, Observer, Place, Violation};

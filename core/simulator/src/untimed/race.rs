@@ -1,5 +1,5 @@
-//! Generates races: short untimed runs in which competing coordinators take turns to complete one round trip
-//! with the same voters.
+//! Generates races: short asynchronous runs in which competing coordinators take turns to complete one round
+//! trip with the same voters.
 //!
 //! Two majorities overlap, and a quorum protocol is safe only if the nodes in the overlap remember what they
 //! told each side. A random order of actions rarely tests that in a protocol of several phases: one

@@ -1,5 +1,5 @@
-//! Gives each generator of untimed runs its own stream of random numbers, so that the runs of one seed are
-//! independent of each other.
+//! Gives each generator of asynchronous runs its own stream of random numbers, so that the runs of one seed
+//! are independent of each other.
 use crate::{Draws, Site};
 
 /// The generator that a stream is for.

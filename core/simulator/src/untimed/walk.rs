@@ -1,5 +1,5 @@
-//! Generates random untimed runs, called walks, that reach rare states of any algorithm. A walk proceeds in
-//! moves of many actions each.
+//! Generates random asynchronous runs, called walks, that reach rare states of any algorithm. A walk proceeds
+//! in moves of many actions each.
 //!
 //! Independent random faults rarely produce two leaders that both have followers, or a reply from an earlier
 //! term: each needs dozens of deliveries in an unlikely order. So a walk keeps a standing partition with both

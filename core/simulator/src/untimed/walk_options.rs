@@ -1,7 +1,7 @@
-//! The options of random untimed runs, and `random_walk`, the simplest way to generate one.
+//! The options of random asynchronous runs, and `random_walk`, the simplest way to generate one.
 //!
-//! An untimed run delivers messages, fires timers and crashes nodes in any order, regardless of realistic
-//! delays.
+//! An asynchronous run delivers messages, fires timers and crashes nodes in any order, regardless of
+//! realistic delays.
 use std::collections::BTreeSet;
 
 use synod_protocol::{ClientId, Node, NodeId, Observer};

@@ -1,4 +1,4 @@
-//! After an untimed run, the cluster continues without faults, and every client must get a response.
+//! After an asynchronous run, the cluster continues without faults, and every client must get a response.
 //!
 //! The nodes run `Ledger`, a toy set that stores each value on a majority. With `Bug::Silent` it never
 //! answers. `Checker` verifies the contract of `Node`, and the invariant `MajorityHoldsAcked` fails if an

@@ -1,5 +1,5 @@
-//! Tests untimed runs, which are lists of actions: how a list is extracted from a timed run, executed, and
-//! shrunk.
+//! Tests asynchronous runs, which are lists of actions: how a list is extracted from a timed run, executed,
+//! and shrunk.
 //!
 //! The nodes run `Ledger`, a toy set. A node that gets a value writes it, sends `Store` to its peers, and
 //! answers once a majority has it, which they report with `Stored`. The invariant `MajorityHoldsAcked` fails

@@ -149,8 +149,8 @@ impl Simulated for MapReduce {
     }
 
     /// Jobs whose clients have given up must not starve the others. That shows only if the load goes on after
-    /// the faults. Few seeds starve, so all of them draw this. The untimed runs still require an answer to
-    /// every call.
+    /// the faults. Few seeds starve, so all of them draw this. The asynchronous runs still require an answer
+    /// to every call.
     fn random_workload(_: u32, _: &mut Draws) -> crate::load::WorkloadParams {
         let mut params = crate::load::WorkloadParams::new();
         crate::load::require_progress_under_load(&mut params);

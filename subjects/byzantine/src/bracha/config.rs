@@ -10,8 +10,8 @@ use synod_protocol::NodeId;
 pub struct Config {
     /// The paper's n. The nodes are numbered from 1.
     pub nodes: u32,
-    /// How many broadcasts of one sender may be open at a time. This bounds what a liar can make a node
-    /// store.
+    /// How many broadcasts of one sender may be open at a time. This bounds what a Byzantine node can make a
+    /// node store.
     pub window: u64,
     /// How often a node asks the others for the messages that it lacks.
     pub resend_interval: Duration,
@@ -23,7 +23,7 @@ impl Config {
         Config { nodes, window: 16, resend_interval: Duration::from_millis(200) }
     }
 
-    /// Returns f, the greatest number of liars with 3f < n.
+    /// Returns f, the greatest number of Byzantine nodes with 3f < n.
     pub fn faulty(&self) -> usize {
         self.nodes.saturating_sub(1) as usize / 3
     }

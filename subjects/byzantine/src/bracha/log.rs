@@ -1,5 +1,5 @@
 //! The state that survives a crash. A node that forgot a vote could cast another one, and would then be a
-//! liar too.
+//! Byzantine node too.
 use alloc::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

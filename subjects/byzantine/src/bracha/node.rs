@@ -94,8 +94,8 @@ impl<V: Data> Node for Bracha<V> {
             BrachaMessage::Ready { name, value } => (Some(Round::Ready), *name, value),
             BrachaMessage::Has(done) => return self.on_has(from, done, out),
         };
-        // The window limits each sender's undelivered broadcasts, so that a liar cannot fill this node's
-        // memory. The node still notes the number, so that it can catch up later.
+        // The window limits each sender's undelivered broadcasts, so that a Byzantine node cannot fill this
+        // node's memory. The node still notes the number, so that it can catch up later.
         if !self.config.has(name.sender) || !self.is_in_window(name) {
             self.hear_of(name);
             return out.note(BrachaEvent::Ignored { from, flaw: Flaw::OutsideWindow });

@@ -17,7 +17,7 @@ pub(crate) const ONE_VOTE: &str = "No Correct Node Votes Twice";
 /// The properties that [`Watch`] checks after each step.
 pub const PROPERTIES: &[&str] = &[AGREEMENT, INTEGRITY, ONE_VOTE];
 
-/// Checks the safety properties. It must not be shown the steps of a liar.
+/// Checks the safety properties. It must not be shown the steps of a Byzantine node.
 #[derive(Clone, Debug)]
 pub struct Watch<V> {
     /// The broadcasts of each correct node. A crash may undo the last ones, and their numbers are then used

@@ -26,7 +26,7 @@ impl<S: StateMachine> Replica<S> {
     /// Replies again to an executed request, and keeps any other.
     ///
     /// A backup passes on what the gateway sends it (§4.1), and also each request that it begins to wait for.
-    /// Otherwise a liar could depose a correct primary by showing a request to the backups alone.
+    /// Otherwise a Byzantine node could depose a correct primary by showing a request to the backups alone.
     pub(super) fn on_request(
         &mut self,
         from: NodeId,

@@ -62,8 +62,8 @@ impl<S: StateMachine> Replica<S> {
         out: &mut Out<S>,
     ) -> Result<(), Invalid> {
         // Raising the low water mark restarts a running state transfer. Only the source of that transfer may
-        // cause this, and only before it has sent a piece. Otherwise a liar could restart the transfer for
-        // ever.
+        // cause this, and only before it has sent a piece. Otherwise a Byzantine node could restart the
+        // transfer for ever.
         let may_move = !self.lacks_state() || self.fetching.may_start_again(from);
         if certificate.vote.seq > self.disk.low_mark() && may_move {
             Invalid::Malformed.unless(certificate.vote.phase == Phase::Checkpoint)?;

@@ -122,8 +122,8 @@ impl<S: StateMachine> Gateway<S> {
             call.replies.insert(reply.signer, (reply.body.view, output.clone()));
             let views = call.replies.values().filter(|(_, other)| other == output).map(|(view, _)| *view);
             if views.clone().count() > self.config.f() {
-                // A liar may report any view. The lowest of these f + 1 views is no higher than that of a
-                // correct replica.
+                // A Byzantine node may report any view. The lowest of these f + 1 views is no higher than
+                // that of a correct replica.
                 self.view = self.view.max(views.min().unwrap_or(0));
                 out.note(Event::Believed { client: *client, number: *number });
                 out.reply(call.caller, output.clone());

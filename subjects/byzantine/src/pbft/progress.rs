@@ -224,7 +224,7 @@ impl Progress {
         )
     }
 
-    /// Liars alone force no view change, and no timer fires on a correct primary in a calm cluster.
+    /// Byzantine nodes alone force no view change, and no timer fires on a correct primary in a calm cluster.
     fn primary_stays<S: StateMachine>(
         &mut self,
         replica: &Replica<S>,

@@ -2,7 +2,7 @@
 //!
 //! The paper counts a crashed replica among the f faulty ones. Here all replicas may crash, so each persists
 //! what it signs before it sends it. A replica that forgot a vote could cast a second one, and would be a
-//! liar.
+//! Byzantine node.
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};

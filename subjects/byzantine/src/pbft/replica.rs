@@ -10,8 +10,8 @@ use super::{
 };
 use crate::merkle::Tree;
 
-/// Whatever liars send, every collection here is bounded by the window, the number of replicas or the number
-/// of clients.
+/// Whatever Byzantine nodes send, every collection here is bounded by the window, the number of replicas or
+/// the number of clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica<S: StateMachine> {
     pub(super) id: NodeId,

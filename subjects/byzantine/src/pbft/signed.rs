@@ -37,8 +37,8 @@ impl<T: Statement> Signed<T> {
         Signed { signer, signature: out.sign(&body.hash().0), body }
     }
 
-    /// Signs the statement again if it bears this name. A simulated liar does that after it has changed the
-    /// statement.
+    /// Signs the statement again if it bears this name. A simulated Byzantine node does that after it has
+    /// changed the statement.
     pub fn sign_again(&mut self, signer: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
         if self.signer == signer {
             self.signature = sign(&self.body.hash().0);

@@ -38,8 +38,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Sends what the other replica lacks. A replica that is itself behind asks at its next tick, because a
-    /// liar can keep it from stalling, by feeding it old certificates one at a time. Asking at once would let
-    /// a liar's false status start an endless exchange.
+    /// Byzantine node can keep it from stalling, by feeding it old certificates one at a time. Asking at once
+    /// would let a Byzantine node's false status start an endless exchange.
     pub(super) fn on_status(&mut self, from: NodeId, theirs: Status, out: &mut Out<S>) {
         self.is_behind |= (self.disk.low_mark(), self.executed) < (theirs.stable, theirs.executed);
         self.offer_state(from, theirs);

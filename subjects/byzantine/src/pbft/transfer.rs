@@ -1,7 +1,7 @@
 //! State transfer (§4.3). A replica below the stable checkpoint fetches that state in pieces.
 //!
-//! Each piece comes with a Merkle proof against the digest that a quorum has signed. A liar's piece is
-//! therefore refused at once, and the pieces may come from different replicas.
+//! Each piece comes with a Merkle proof against the digest that a quorum has signed. A Byzantine node's piece
+//! is therefore refused at once, and the pieces may come from different replicas.
 //!
 //! Under load, later checkpoints become stable during a transfer. Three rules make it end all the same, and
 //! in time to follow the log:
@@ -10,8 +10,8 @@
 //! 2. A replica whose transfer moves sends no status, and takes no later checkpoint.
 //! 3. One request fetches many pieces.
 //!
-//! A liar could misuse the second rule by sending pieces slowly. So each source has a time limit, which
-//! doubles whenever one runs out.
+//! A Byzantine node could misuse the second rule by sending pieces slowly. So each source has a time limit,
+//! which doubles whenever one runs out.
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 use core::mem;
 
@@ -71,8 +71,8 @@ impl Fetching {
         }
     }
 
-    /// Only the source may name a later checkpoint, and only instead of sending pieces. Otherwise a liar
-    /// could restart the transfer for ever.
+    /// Only the source may name a later checkpoint, and only instead of sending pieces. Otherwise a Byzantine
+    /// node could restart the transfer for ever.
     pub(super) fn may_start_again(&self, from: NodeId) -> bool {
         from == self.source && self.answered_at.is_none()
     }
@@ -102,7 +102,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Handles a tick of the status timer during a transfer. After one tick without a piece, it repeats the
     /// request. If the source stays silent or runs out of time, it asks the next replica, because the source
-    /// may be down, behind, or a liar.
+    /// may be down, behind, or a Byzantine node.
     pub(super) fn fetch_again(&mut self, out: &mut Out<S>) -> Transfer {
         let Fetching { source, ticks, answered_at, time_limit, .. } = &mut self.fetching;
         let silence = answered_at.map(|tick| *ticks - tick);

@@ -129,8 +129,8 @@ impl<S: StateMachine> Replica<S> {
         view > self.disk.view || (view == self.disk.view && self.disk.is_changing)
     }
 
-    /// A view change with one invalid part is ignored whole. Its sender is a liar, and a quorum exists
-    /// without it.
+    /// A view change with one invalid part is ignored whole. Its sender is a Byzantine node, and a quorum
+    /// exists without it.
     fn verify_view_change(&self, change: &SignedChange<S>, out: &mut Out<S>) -> Result<(), Invalid> {
         // A stored view change is this replica's own, or was verified on arrival.
         if self.view_changes.get(&change.signer) == Some(change) {

@@ -140,7 +140,7 @@ impl Facts {
     }
 }
 
-/// Checks all [`PROPERTIES`]. It must not be shown the steps of liars.
+/// Checks all [`PROPERTIES`]. It must not be shown the steps of Byzantine nodes.
 ///
 /// A record counts once it is durable. A replica counts its own vote before that, but a crash then undoes all
 /// that followed.

@@ -1,4 +1,4 @@
-//! The claims of Bracha (1987). A test plays a Byzantine node (a liar) by injecting messages.
+//! The claims of Bracha (1987). A test plays a Byzantine node by injecting messages.
 //!
 //! The broadcast values, such as 7 and 8, are arbitrary. The window limits each sender's open broadcasts, to
 //! 16 by default.

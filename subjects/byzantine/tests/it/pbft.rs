@@ -1,5 +1,5 @@
-//! The claims of the PBFT paper, and what a replica does with the messages of liars. Four replicas; n5 is the
-//! gateway.
+//! The claims of the PBFT paper, and what a replica does with the messages of Byzantine nodes. Four replicas;
+//! n5 is the gateway.
 //!
 //! n1 is the primary of views 0 and 4. Commands append one digit to the state.
 use proptest::{prelude::*, test_runner::RngSeed};
@@ -39,7 +39,7 @@ impl StateMachine for Digits {
     }
 }
 
-/// The tests play the liars themselves, so no observer watches.
+/// The tests play the Byzantine nodes themselves, so no observer watches.
 type Cluster = by_hand::Cluster<Pbft<Digits>, ()>;
 
 /// Returns a cluster that takes a checkpoint after every two batches.

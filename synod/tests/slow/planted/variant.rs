@@ -1,7 +1,7 @@
 //! Selects the planted bug.
 //!
-//! Sweeps run on other threads, and a setting of the nodes would end their untimed runs. So the switch is
-//! global, and tests take turns.
+//! Sweeps run on other threads, and a setting of the nodes would end their asynchronous runs. So the switch
+//! is global, and tests take turns.
 use std::sync::Mutex;
 
 static BUG: Mutex<&str> = Mutex::new("");

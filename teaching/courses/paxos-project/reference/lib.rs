@@ -1,4 +1,4 @@
-//! The types that your server and the judge share. `src/solution.rs` knows this crate as `synod`.
+//! The types that your server and the grader share. `src/solution.rs` knows this crate as `synod`.
 #![no_std]
 extern crate alloc;
 // The macro `data` names its dependencies under `synod`.
@@ -109,8 +109,8 @@ pub enum RoleName {
 
 /// A Multi-Paxos server that replicates the store. Its messages, timers, records and events are its own.
 ///
-/// The judge does not know your type for the value of a slot. Show a value as the list of its calls: none for
-/// a no-op, one for a command, and several for a batch. The judge asks only about slots after
+/// The grader does not know your type for the value of a slot. Show a value as the list of its calls: none
+/// for a no-op, one for a command, and several for a batch. The grader asks only about slots after
 /// `snapshot_slot`.
 pub trait Paxos: Node<Config = Config, Request = Command, Response = Output, View = View> {
     /// A property of your own. `cargo synod` checks it, and `cargo test` does not.

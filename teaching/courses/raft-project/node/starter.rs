@@ -92,7 +92,7 @@ impl Node for Server {
 }
 
 impl Raft for Server {
-    /// The judge does not ask while the log is empty.
+    /// The grader does not ask while the log is empty.
     fn term_at(&self, index: Index) -> Term {
         0
     }

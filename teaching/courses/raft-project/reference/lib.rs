@@ -1,4 +1,4 @@
-//! The types that your server and the judge share. `src/solution.rs` knows this crate as `synod`.
+//! The types that your server and the grader share. `src/solution.rs` knows this crate as `synod`.
 #![no_std]
 extern crate alloc;
 // The macro `data` names its dependencies under `synod`.
@@ -86,7 +86,7 @@ pub trait Raft: Node<Config = Config, Request = Command, Response = Output, View
     /// A property of your own. `cargo synod` checks it, and `cargo test` does not.
     const PROPERTY: Option<Property<Self>> = None;
 
-    /// Returns the term of an entry. The judge asks only about indexes from 1 on, and from `snapshot_index`
+    /// Returns the term of an entry. The grader asks only about indexes from 1 on, and from `snapshot_index`
     /// to `last_log_index`, both included.
     fn term_at(&self, index: Index) -> Term;
 

@@ -1,4 +1,4 @@
-//! The moves of a scripted fault schedule, for a store with an elected leader whose messages the judge does
+//! The moves of a scripted fault schedule, for a store with an elected leader whose messages the grader does
 //! not know.
 //!
 //! No timer fires and no message arrives unless a move says so. A move only delays timers, delays, loses or
@@ -62,7 +62,7 @@ pub(crate) struct Cluster<'a, 'b> {
     keys: BTreeSet<u64>,
 }
 
-/// The judge knows this much about a node.
+/// The grader knows this much about a node.
 #[derive(Clone, Default)]
 struct Node {
     /// The body with which the node began its latest election.

@@ -2,7 +2,7 @@
 //! the nodes print.
 use synod_lab_maelstrom::{CheckedRun, programs::Stopped};
 
-/// Prints the line `killed` to stderr if SIGKILL has ended a node. A crash that the judge injects does not
+/// Prints the line `killed` to stderr if SIGKILL has ended a node. A crash that the grader injects does not
 /// break its run.
 pub(crate) fn report(result: &CheckedRun) {
     if result.run.broken.as_ref().is_some_and(|broken| was_killed(&broken.why)) {

@@ -1,9 +1,9 @@
-//! The judge of the open labs. `synod lab` starts it in a process of its own for each part.
+//! The grader of the open labs. `synod lab` starts it in a process of its own for each part.
 //!
 //! Internal to Synod: what the manual does not show may change in any release.
 //!
-//! The judge reads a line with the first seed from stdin, so that no submission sees a secret seed. For a
-//! student, a second line names a folder: then a failure is shrunk, and its files are kept there. The judge
+//! The grader reads a line with the first seed from stdin, so that no submission sees a secret seed. For a
+//! student, a second line names a folder: then a failure is shrunk, and its files are kept there. The grader
 //! prints the feedback as a JSON string, or null if the part holds. A remark that costs no points is a line
 //! on stderr: `note: ` and a JSON string. The line `killed` there says that the machine has killed a node.
 #![doc(hidden)]

@@ -1,4 +1,4 @@
-//! The judge as a program of its own, which `synod lab` builds from a checkout:
+//! The grader as a program of its own, which `synod lab` builds from a checkout:
 //! `open-judge LAB PART PROGRAM [ARGUMENT…]`.
 use std::{env, process::ExitCode};
 

@@ -135,7 +135,7 @@ impl Player<'_> {
                 }
             }
         }
-        // The judge's inability costs no points, but nodes that cannot replace their leader by themselves
+        // The grader's inability costs no points, but nodes that cannot replace their leader by themselves
         // have earned none.
         let moves = &mut |it: &mut Cluster<'_, '_>| it.learn().is_some() && it.recovers(&[1, 2]);
         self.check(&Setup::of(3), moves)

@@ -125,7 +125,7 @@ fn begin(it: &mut Cluster<'_, '_>) -> Reached {
     it.without_points(first_term)
 }
 
-/// B has just heard from its leader when C asks for its vote. The judge learns with this how to steer an
+/// B has just heard from its leader when C asks for its vote. The grader learns with this how to steer an
 /// election.
 pub(crate) fn follower_votes(it: &mut Cluster<'_, '_>, at_once: bool) -> Reached {
     begin(it)?;

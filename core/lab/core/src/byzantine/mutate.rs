@@ -1,9 +1,9 @@
 //! Mutates a message in its JSON form, so that no algorithm needs code for it.
 //!
-//! The sender is a liar, that is, a Byzantine node. A `Mutation` is its rule: the kind of change, and a seed
-//! that picks the part to change. `Change::Earlier` substitutes a value from one of the `earlier` messages.
-//! An algorithm may also supply a function, `A::COMPOSE`, that builds a new message from the signed parts of
-//! earlier ones.
+//! The sender is a Byzantine node. A `Mutation` is its rule: the kind of change,
+//! and a seed that picks the part to change. `Change::Earlier` substitutes a value from one of the `earlier`
+//! messages. An algorithm may also supply a function, `A::COMPOSE`, that builds a new message from the signed
+//! parts of earlier ones.
 use std::{
     any::Any,
     hash::{Hash, Hasher},
@@ -34,7 +34,7 @@ pub(super) fn mutated<A: Simulated>(
     earlier: &dyn Any,
 ) -> Option<Box<dyn Any>> {
     let message: &<A::Node as Node>::Message = message.downcast_ref()?;
-    // This `Effects` serves only to sign in the liar's name.
+    // This `Effects` serves only to sign in the Byzantine node's name.
     let mut liar = Effects::<A::Node>::default();
     liar.set_place(rule.liar);
     let sign = &|statement: &[u8]| liar.sign(statement);
@@ -62,7 +62,7 @@ pub(super) fn mutated<A: Simulated>(
     let mut others = Vec::new();
     if let Change::Earlier { .. } = rule.change {
         let earlier = earlier.downcast_ref::<Vec<<A::Node as Node>::Message>>()?;
-        // An algorithm that cannot compose may still be given a liar that keeps every message.
+        // An algorithm that cannot compose may still be given a Byzantine node that keeps every message.
         for other in &earlier[earlier.len().saturating_sub(MAX_EARLIER)..] {
             others.push(to_json(other).ok()?);
         }

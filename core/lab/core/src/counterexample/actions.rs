@@ -1,7 +1,7 @@
 //! Converts between an algorithm's typed `Action`s and `Line`s. A `Line` has an action as JSON for a replay
 //! file, and as readable text.
 //!
-//! An action is one move of an untimed run, such as a delivery, a timeout or a crash.
+//! An action is one move of an asynchronous run, such as a delivery, a timeout or a crash.
 //!
 //! An action of the debugger also has a time, as its last field: `{"crash":{"node":1,"at_us":400000}}`.
 use std::time::Duration;

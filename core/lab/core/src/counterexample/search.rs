@@ -56,7 +56,8 @@ pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Op
     }
 }
 
-/// Makes the untimed runs of a seed, and shrinks their violation. Returns `None` if they violate nothing.
+/// Makes the asynchronous runs of a seed, and shrinks their violation. Returns `None` if they violate
+/// nothing.
 pub(crate) fn investigate_untimed(subject: &Subject, config: &Config) -> Option<(Found, RunKind)> {
     let (found, kind) = (subject.shrink_untimed_runs)(config)?;
     Some((shrink_byzantine_plan(subject, found), kind))

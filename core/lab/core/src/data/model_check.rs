@@ -187,7 +187,7 @@ pub struct CheckReport {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Sampled {
-    /// The steps of a sweep's untimed runs.
+    /// The steps of a sweep's asynchronous runs.
     pub untimed_steps: u64,
     /// The steps of the model checker's own random walks.
     pub walk_steps: u64,

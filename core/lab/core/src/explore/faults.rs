@@ -80,7 +80,7 @@ pub(super) fn survives_crashes<A: Simulated>() -> bool {
 }
 
 /// Returns whether a timer may fire at any moment, as it does in a model check. The rule is that of a sweep's
-/// untimed runs.
+/// asynchronous runs.
 pub(crate) fn survives_early_timers<A: Simulated>() -> bool {
     why_only_timed::<A>().is_none()
 }

@@ -1,4 +1,4 @@
-//! Parses the Byzantine nodes (liars) that a user adds to a model check, as in
+//! Parses the Byzantine nodes that a user adds to a model check, as in
 //! `--budget crashes=1,liars.twins=1`.
 //!
 //! The result says which nodes run as two copies (twins), and by which rules nodes mutate their messages. A

@@ -1,5 +1,5 @@
-//! Lets a model check look further: it makes the untimed runs of a sweep, which reach the bugs that lie too
-//! deep for an exhaustive search.
+//! Lets a model check look further: it makes the asynchronous runs of a sweep, which reach the bugs that lie
+//! too deep for an exhaustive search.
 //!
 //! These runs keep to the algorithm's fault model and workload, and not to the scope's budget and scripts. A
 //! small budget would waste most of their moves.
@@ -24,7 +24,7 @@ pub(crate) fn states_before_sampling<A: Simulated>() -> u64 {
     if replays_paths { 5_000 } else { 100_000 }
 }
 
-/// A step of the model checker's own walks costs about as much as this many steps of an untimed run.
+/// A step of the model checker's own walks costs about as much as this many steps of an asynchronous run.
 pub(crate) const STEPS_PER_ACTION: u64 = 10;
 
 /// A sweep beside the check has the low seeds, so these runs add to its own.
@@ -39,8 +39,8 @@ pub(crate) fn max_steps(max_states: Option<u64>, is_exhausted: bool) -> u64 {
 }
 
 /// Samples up to `max_steps` steps, and returns their totals with the first violation. `should_continue` gets
-/// the steps so far. An algorithm that trusts its timers has no untimed runs, and gets no step. `is_pinned`
-/// says that the user has chosen the size or the configuration, even if they are the defaults.
+/// the steps so far. An algorithm that trusts its timers has no asynchronous runs, and gets no step.
+/// `is_pinned` says that the user has chosen the size or the configuration, even if they are the defaults.
 pub(crate) fn untimed_runs<A: Simulated>(
     scope: &Scope<A::Node>,
     is_pinned: bool,

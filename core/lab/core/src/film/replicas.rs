@@ -117,9 +117,9 @@ impl<N: Node> Replicas<N> {
     /// Takes the step at its node, and returns the node's rows after it. There are no rows if the node does
     /// not reach the recorded view: a wrong log would mislead more than none.
     pub(super) fn step(&mut self, id: NodeId, step: &Step<'_, N>) -> Vec<Row> {
-        // All nodes of an untimed run boot at its start, so an id that appears later belongs to a replaced
-        // disk that boots again. This process runs as a twin: a second copy of its node, with the same
-        // identity.
+        // All nodes of an asynchronous run boot at its start, so an id that appears later belongs to a
+        // replaced disk that boots again. This process runs as a twin: a second copy of its node, with the
+        // same identity.
         if self.is_untimed
             && self.replicas.len() == id.0 as usize
             && let Some((node, replica)) = self.replaced.take()

@@ -1,6 +1,7 @@
-//! Describes an algorithm's Byzantine faults, and hides the liars from its invariants.
+//! Describes an algorithm's Byzantine faults, and hides the Byzantine nodes from its invariants.
 //!
-//! A liar is a Byzantine node: it runs the algorithm's code, but the simulator may replace its messages.
+//! A Byzantine node runs the algorithm's code, but the simulator may replace its
+//! messages.
 use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Signature, Step, Violation};
 use synod_simulator::Draws;
 
@@ -17,21 +18,23 @@ pub struct Byzantine {
     pub never_lie: Vec<NodeId>,
 }
 
-/// Returns the message that a liar sends in place of [`Parts::original`]; `None` sends the original.
+/// Returns the message that a Byzantine node sends in place of [`Parts::original`]; `None` sends the
+/// original.
 pub type Compose<M> = fn(Parts<'_, M>) -> Option<M>;
 
-/// The material from which a liar composes a message.
+/// The material from which a Byzantine node composes a message.
 #[non_exhaustive]
 pub struct Parts<'a, M> {
-    /// The identity of the liar.
+    /// The identity of the Byzantine node.
     pub liar: NodeId,
     /// The message that the algorithm's own code is about to send.
     pub original: &'a M,
-    /// Every message that the liar has sent or received, oldest first.
+    /// Every message that the Byzantine node has sent or received, oldest first.
     pub seen: &'a [M],
-    /// Signs a statement in the liar's name.
+    /// Signs a statement in the Byzantine node's name.
     pub sign: &'a dyn Fn(&[u8]) -> Signature,
-    /// These draws are the same for each message of the run, so that a liar can keep to one strategy.
+    /// These draws are the same for each message of the run, so that a Byzantine node can keep to one
+    /// strategy.
     pub strategy: Draws,
     /// These draws depend on the content of `original`.
     pub draws: Draws,

@@ -160,7 +160,8 @@ pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> Simul
         .ends_session(A::ends_session)
 }
 
-/// Says why the algorithm need not survive untimed runs, which fire timers at any moment and cut nodes off.
+/// Says why the algorithm need not survive asynchronous runs, which fire timers at any moment and cut nodes
+/// off.
 pub(crate) const fn why_only_timed<A: Simulated>() -> Option<&'static str> {
     if A::TRUSTS_TIMERS {
         return Some("the algorithm's safety depends on its timers");

@@ -38,8 +38,8 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
     let PrefixRecorder { extractor, losses, views, .. } = recorder.into_inner();
 
     let no_observer = RefCell::new(());
-    // The replay boots with the run's random choices, and has the same Byzantine nodes (liars), without the
-    // times in their plan.
+    // The replay boots with the run's random choices, and has the same Byzantine nodes,
+    // without the times in their plan.
     let random_choices = RandomChoices::of(extractor.actions());
     let byzantine_plan = config.liars.plan.untimed();
     let mut cluster = UntimedCluster::<_, DynObserver<'_, A::Node>>::with_liars(

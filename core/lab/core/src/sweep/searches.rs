@@ -39,7 +39,7 @@ pub(super) fn cancellable(has_ended: Arc<AtomicBool>, monitor: SearchMonitor) ->
 /// The monitor has stopped a search before a violation, so that its seed has no result.
 pub(super) struct Interrupted;
 
-/// Makes the untimed runs of a seed, and adds the counts of its search, if it has one.
+/// Makes the asynchronous runs of a seed, and adds the counts of its search, if it has one.
 ///
 /// `untimed_runs` receives a callback, to which a search periodically passes its counts. The callback returns
 /// whether to continue.

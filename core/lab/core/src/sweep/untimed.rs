@@ -1,7 +1,7 @@
-//! Decides whether a sweep makes untimed runs, and writes the notes that tell the user what the options skip
-//! or change.
+//! Decides whether a sweep makes asynchronous runs, and writes the notes that tell the user what the options
+//! skip or change.
 //!
-//! Each seed simulates the algorithm once in virtual time. Normally it adds untimed runs,
+//! Each seed simulates the algorithm once in virtual time. Normally it adds asynchronous runs,
 //! which order deliveries and timers freely. Only those can boot an old disk: one that was replaced, and
 //! comes back beside its replacement.
 use synod_simulator::{Config, Fault, SweepSettings};
@@ -16,8 +16,8 @@ use crate::{
 };
 
 impl Options {
-    /// Returns notes on untimed runs that are skipped, on times that were fitted to a slow network, and on
-    /// settings that are never mixed.
+    /// Returns notes on asynchronous runs that are skipped, on times that were fitted to a slow network, and
+    /// on settings that are never mixed.
     pub fn notes(&self, subject: &Subject) -> Vec<String> {
         let mut notes = Vec::new();
         if let Some(why) = self.why_untimed_runs_are_skipped(subject) {
@@ -55,7 +55,7 @@ impl Options {
     }
 
     /// Returns a note for a user who has asked for runs with an old disk: why none boots, or that they are
-    /// made although the other untimed runs are skipped.
+    /// made although the other asynchronous runs are skipped.
     fn old_disk_note(&self, subject: &Subject) -> Option<String> {
         if !self.asks_for_old_disks() {
             return None;
@@ -64,7 +64,7 @@ impl Options {
             return Some(format!("no old disk boots, because {why}"));
         }
 
-        // A note is needed only if the other untimed runs are skipped.
+        // A note is needed only if the other asynchronous runs are skipped.
         let are_others_skipped = self.why_untimed_runs_are_skipped(subject).is_some();
         are_others_skipped.then(|| {
             "the asynchronous runs with an old disk are still made; they draw their own settings, crashes and delays".to_owned()
@@ -76,8 +76,8 @@ impl Options {
         self.overrides.set.iter().any(|(name, _)| name.starts_with(SEARCH_PREFIX))
     }
 
-    /// Untimed runs delay messages, crash nodes and fire timers at will. They are skipped if the algorithm
-    /// need not survive that, or if they would ignore what the user has asked for.
+    /// Asynchronous runs delay messages, crash nodes and fire timers at will. They are skipped if the
+    /// algorithm need not survive that, or if they would ignore what the user has asked for.
     fn why_untimed_runs_are_skipped(&self, subject: &Subject) -> Option<String> {
         // The prefixes select the settings for the nodes, Byzantine nodes, the guided search, nodes with different
         // settings, old disks, and large values.
@@ -90,7 +90,7 @@ impl Options {
                 || name.starts_with(LARGE_VALUES_PREFIX)
                 || ["nodes", "liveness.operations"].contains(&name)
         };
-        // The algorithm itself may rule untimed runs out, for example because its safety depends on its
+        // The algorithm itself may rule asynchronous runs out, for example because its safety depends on its
         // timers.
         if let Some(why) = subject.why_only_timed {
             Some(why.to_owned())
@@ -104,17 +104,18 @@ impl Options {
         }
     }
 
-    /// Returns the configuration for the untimed runs of a seed, given that of its timed run. Returns `None`
-    /// if they are skipped.
+    /// Returns the configuration for the asynchronous runs of a seed, given that of its timed run. Returns
+    /// `None` if they are skipped.
     #[doc(hidden)]
     pub fn untimed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
         let only_old_disk = self.why_untimed_runs_are_skipped(subject).is_some();
-        // Only an untimed run can boot an old disk, so that run is still made if the user has asked for it.
+        // Only an asynchronous run can boot an old disk, so that run is still made if the user has asked for
+        // it.
         if only_old_disk && timed.sweep.old_disk_share.is_none() {
             return None;
         }
 
-        // Each untimed run draws its own number of nodes, unless the user has set one. The configuration
+        // Each asynchronous run draws its own number of nodes, unless the user has set one. The configuration
         // carries all restrictions.
         let keeps_size = self.overrides.set.iter().any(|(name, _)| name == "nodes");
         let node_overrides = node_knobs::node_overrides(None, &self.overrides.set);

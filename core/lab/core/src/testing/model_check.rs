@@ -172,15 +172,15 @@ impl<A: Simulated> ModelCheck<A> {
         ModelCheck { recovery: Some(Recovery::NonBlocking), ..self }
     }
 
-    /// Also makes the untimed runs of a sweep, and accepts a search that is cut off at a limit.
+    /// Also makes the asynchronous runs of a sweep, and accepts a search that is cut off at a limit.
     ///
     /// These runs start from boot, and keep to the algorithm's [fault model](Simulated::FAULTS) and
     /// [workload](Simulated::request) instead of the budget and the clients' scripts. They check progress only
     /// with [`can_recover`](Self::can_recover). They vary the size and the configuration, unless this check sets
     /// either. Leave this out if the budget is all that the algorithm tolerates.
     ///
-    /// If the algorithm has no untimed runs, or the check has properties of its own, a search that is cut off
-    /// is followed by random walks within the budget.
+    /// If the algorithm has no asynchronous runs, or the check has properties of its own, a search that is
+    /// cut off is followed by random walks within the budget.
     pub fn look_further(self) -> Self {
         ModelCheck { looks_further: true, ..self }
     }

@@ -65,15 +65,15 @@ pub(super) fn shrink_time_limit() -> Option<Duration> {
 /// # }
 /// ```
 ///
-/// Each seed adds untimed runs, which delay messages and fire timers at will, and so find bugs that need rare
-/// timing. Two seeds in a thousand also make a guided search, which continues from rare states;
+/// Each seed adds asynchronous runs, which delay messages and fire timers at will, and so find bugs that need
+/// rare timing. Two seeds in a thousand also make a guided search, which continues from rare states;
 /// `set("search.steps", 5_000_000)` gives one to every seed. These runs honour [`nodes`](Sweep::nodes),
 /// `node.*`, `search.*`, `mixed.*`, `liars.*`, `old_disk.*`, `large_values.*`, and `set("liveness.operations", 0)`, which
 /// turns the liveness check off. With other settings or fewer faults they are skipped, and the sweep says so.
 ///
-/// Most untimed runs have three or five nodes, unless you set their number. The result of a guided search
-/// depends only on the seed, `search.steps` and `search.memory`. An interrupted search counts as a seed that
-/// was not run.
+/// Most asynchronous runs have three or five nodes, unless you set their number. The result of a guided
+/// search depends only on the seed, `search.steps` and `search.memory`. An interrupted search counts as a
+/// seed that was not run.
 ///
 /// By default, the seeds 400, 1400, … search with three nodes, and 900, 1900, … with five, each for up to a
 /// million steps. A search that reaches `search.steps` still finishes the walks that it has begun.
@@ -339,8 +339,8 @@ impl Sweep {
 
     /// Prints what a user should know about a sweep that has passed.
     fn print_notes(&self, tally: &Tally, options: &Options) {
-        // The first notes say how the settings have changed the sweep, for example that its untimed runs were
-        // skipped.
+        // The first notes say how the settings have changed the sweep, for example that its asynchronous runs
+        // were skipped.
         let mut notes = options.notes(self.subject);
         // A cluster is overloaded if, after the heal, it served only once the load had stopped. That is no
         // violation.

@@ -1,6 +1,7 @@
-//! `Setup` is the configuration of one untimed run: its size, its settings, its workload and its fault model.
+//! `Setup` is the configuration of one asynchronous run: its size, its settings, its workload and its fault
+//! model.
 //!
-//! A seed of a sweep makes these kinds of untimed run:
+//! A seed of a sweep makes these kinds of asynchronous run:
 //!
 //! - random walks, and sometimes a guided search;
 //! - a run with late replies, which arrive while their receiver awaits the reply to a newer request;
@@ -41,7 +42,7 @@ type Driver<'a, N> = dyn Fn(&mut ObservedCluster<'_, N>) -> Vec<Action<N>> + 'a;
 /// The observers of a run.
 type Watch<N> = (Box<dyn Invariants<N>>, Executions<N>);
 
-/// The properties that are checked at the end of an untimed run.
+/// The properties that are checked at the end of an asynchronous run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Checks {
     Safety,
@@ -148,7 +149,8 @@ impl<A: Simulated> Setup<A> {
         let has_fixed_size = timed_config.sweep.keeps_size || !liars.is_empty();
         let nodes = if has_fixed_size { timed_config.nodes } else { nodes.max(A::MIN_NODES) };
 
-        // The drawn parameters may include settings of the simulator, which an untimed run has no use for.
+        // The drawn parameters may include settings of the simulator, which an asynchronous run has no use
+        // for.
         let mut drawn = Config::new(timed_config.seed);
         drawn.set_load(A::random_workload(nodes, draws));
         let mut params = drawn.load;

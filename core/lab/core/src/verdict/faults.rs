@@ -51,7 +51,7 @@ pub fn happened(fault: Fault, counts: &Counts) -> bool {
         Fault::Filter => counts.filters,
         Fault::Flapping => counts.flappings,
         Fault::Wipe => counts.wipes,
-        // Only untimed runs have the other classes, and those count nothing.
+        // Only asynchronous runs have the other classes, and those count nothing.
         _ => 0,
     };
     times > 0

@@ -1,5 +1,5 @@
-//! Generates untimed runs in which a replaced disk boots again beside its replacement, so that two processes
-//! claim to be the same node.
+//! Generates asynchronous runs in which a replaced disk boots again beside its replacement, so that two
+//! processes claim to be the same node.
 //!
 //! 1. **Replace.** A node gets a new disk, and usually has the time to rejoin. A minority may hear nothing of
 //!    that.

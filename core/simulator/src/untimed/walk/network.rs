@@ -1,4 +1,4 @@
-//! Decides which messages arrive in a random walk, which is an untimed run that draws its actions.
+//! Decides which messages arrive in a random walk, which is an asynchronous run that draws its actions.
 //!
 //! Each move of the walk applies one stimulus, such as a timer or a call. The messages that it causes enter
 //! `walker.deliverable`, and `deliver_within` delivers them hop by hop. Some go to `walker.held` instead, and

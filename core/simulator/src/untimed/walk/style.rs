@@ -1,4 +1,4 @@
-//! A [`Style`] is the set of probabilities that shapes a random untimed run, a walk. Each move of a walk
+//! A [`Style`] is the set of probabilities that shapes a random asynchronous run, a walk. Each move of a walk
 //! applies one [`Stimulus`], and then delivers the resulting messages or holds them for later.
 //!
 //! A deep bug needs several kinds of event often, and the others almost never. With independent

@@ -1,4 +1,5 @@
-//! A liar that composes PBFT's messages from the signed parts that it has seen, and from its own signature.
+//! A Byzantine node that composes PBFT's messages from the signed parts that it has seen, and from its own
+//! signature.
 //!
 //! Each part of a message is usually valid, so that most messages pass all but one of the receiver's checks.
 use synod_byzantine::pbft::{
@@ -18,8 +19,8 @@ const HISTORY_WINDOW: usize = 400;
 type Change = Shared<Signed<ViewChange<Store>>>;
 
 /// Returns a replacement for `original`, the message that correct code would send, or `None` to leave it
-/// alone. A quarter of the liars censor clients. The others replace messages at a fixed rate, using those
-/// that they have sent or received (`seen`).
+/// alone. A quarter of the Byzantine nodes censor clients. The others replace messages at a fixed rate, using
+/// those that they have sent or received (`seen`).
 pub(super) fn composed(parts: Parts<'_, Message<Store>>) -> Option<Message<Store>> {
     let Parts { liar, original, seen, sign, mut strategy, mut draws, .. } = parts;
     let censors = strategy.chance(0.25);
@@ -119,8 +120,8 @@ impl Liar<'_> {
         Message::PrePrepare(self.signed(Vote { digest: digest(&batch), ..vote }), batch)
     }
 
-    /// Sorts the parts of a proof by their signers, and sometimes drops some of them or puts the liar's own
-    /// in their place.
+    /// Sorts the parts of a proof by their signers, and sometimes drops some of them or puts the Byzantine
+    /// node's own in their place.
     fn proof<T: Clone>(&mut self, mut parts: Vec<T>, own: T, signer: fn(&T) -> NodeId) -> Vec<T> {
         parts.insert(0, own.clone());
         parts.sort_by_key(signer);
@@ -128,16 +129,16 @@ impl Liar<'_> {
         if self.draws.chance(0.4) {
             self.draws.shuffle(&mut parts);
             parts.truncate(self.draws.below(parts.len() as u64) as usize);
-            // Three copies of the liar's own part may fool a receiver that counts parts instead of distinct
-            // signers.
+            // Three copies of the Byzantine node's own part may fool a receiver that counts parts instead of
+            // distinct signers.
             parts.extend(vec![own; self.draws.below(2) as usize * 3]);
             parts.sort_by_key(signer);
         }
         parts
     }
 
-    /// Builds a certificate from the known signatures on `vote` and the liar's own. It may fall short of a
-    /// quorum.
+    /// Builds a certificate from the known signatures on `vote` and the Byzantine node's own. It may fall
+    /// short of a quorum.
     fn certificate(&mut self, vote: Vote) -> Certificate {
         let cast = self.known.votes.iter().filter(|it| it.0 == vote).map(|it| (it.1, it.2.clone())).collect();
         let own = (self.id, self.signed(vote).signature);
@@ -162,7 +163,8 @@ impl Liar<'_> {
         Shared::new(self.signed(ViewChange { view, stable, prepared: Vec::from_iter(prepared) }))
     }
 
-    /// Claims the latest view or a later one, with the view changes of some view that the liar has seen.
+    /// Claims the latest view or a later one, with the view changes of some view that the Byzantine node has
+    /// seen.
     fn new_view(&mut self, latest: u64) -> Message<Store> {
         let view = latest + if self.draws.chance(0.4) { 0 } else { self.draws.below(8) };
         let asked = recent(&self.known.changes, &mut self.draws).map_or(view, |it| it.body.view);

@@ -99,7 +99,7 @@ impl Simulated for Pbft {
         Tolerance { needed, spared: [NodeId(nodes)].into(), ..Tolerance::default() }
     }
 
-    /// Repairs the liar's own signatures after the simulator has mutated its message.
+    /// Repairs the Byzantine node's own signatures after the simulator has mutated its message.
     fn re_sign(message: &mut Message<Store>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
         match message {
             Message::PrePrepare(vote, batch) => {

@@ -1,4 +1,5 @@
-//! Bracha's broadcast with Byzantine nodes (liars). These tests also cover the injection of Byzantine faults.
+//! Bracha's broadcast with Byzantine nodes. These tests also cover the injection of
+//! Byzantine faults.
 use synod_byzantine_lab::bracha::Bracha;
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
@@ -25,7 +26,7 @@ fn the_smallest_scope_of_bracha_holds() {
     checks::smallest_scope_holds::<Bracha>(include_str!("../../scopes/bracha.toml"));
 }
 
-/// Four nodes tolerate one liar. This sweeps four seeds with two, which equivocate through twins.
+/// Four nodes tolerate one Byzantine node. This sweeps four seeds with two, which equivocate through twins.
 #[test]
 fn one_twin_too_many_breaks_agreement() {
     let tally = checks::run_sweep::<Bracha>(4, Bracha::FAULTS, &[("nodes", "4"), ("liars.twins", "2")]).tally;

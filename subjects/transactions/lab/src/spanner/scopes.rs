@@ -27,8 +27,8 @@ fn scope(
     requests: u8,
     timers: u8,
 ) -> Scope<SpannerNode> {
-    // An untimed run that replays a counterexample takes a millisecond for each action, which must not end a
-    // wait.
+    // An asynchronous run that replays a counterexample takes a millisecond for each action, which must not
+    // end a wait.
     let config = Config { uncertainty: Duration::from_secs(1), ..Config::new(2) };
     Scope {
         scripts,

@@ -11,7 +11,7 @@ const FIRST_ELECTION: Duration = Duration::from_secs(8);
 /// The messages of a leader are collected for this long.
 const SETTLED: Duration = Duration::from_secs(1);
 
-/// The judge learns these facts about a program before it plays a schedule.
+/// The grader learns these facts about a program before it plays a schedule.
 #[derive(Clone, Default)]
 pub(crate) struct Profile {
     /// The type of the message with which a node begins an election.
