@@ -16,6 +16,8 @@
 //!   length, which then chooses. In a model check, it uses one of the budget's `timers`.
 //! - `save` is a write to disk, and a crash may fall between two commands.
 //! - Timelines, spans and the guided search see only [`Actors::view`] of the state.
+//!
+//! Exporting spans needs a program of your own, which `synod::main` builds.
 use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet},

@@ -12,6 +12,31 @@
 //!
 //! Both engines support every model, unless `engines` omits one. Pin a new count only after both engines have
 //! found it.
+//!
+//! A *scene* is a model that begins where a rule matters, and so needs tens of states instead of millions. A
+//! *tour* checks the lemmas of the modules `MC…Rules` along one long script.
+//!
+//! The default cfgs of the folders that `tla/README.md` does not describe check these cases:
+//!
+//! | model | case |
+//! |---|---|
+//! | `bracha/MCBracha` | one broadcast among four servers, of which one is Byzantine |
+//! | `broadcast/MCBroadcast` | causal broadcast among three servers |
+//! | `concurrency/MCSupervisor` | a small tree in which one child fails |
+//! | `crdt/MCDeltaSet` | an add-wins set on two replicas |
+//! | `dht/MCChord` | a ring of three, which a fourth server joins and may leave |
+//! | `gossip/MCSwim` | three members, of which one is suspected and two may restart |
+//! | `linearizability/MCWgl` | all histories of up to three reads and writes, answered or not |
+//! | `mapreduce/MCMapReduce` | two workers, one map task and one reduce task |
+//! | `pbft/MCPbft` | one view of four replicas, with a Byzantine primary |
+//! | `quorum/MCAbd` | three servers, from a write that is half done |
+//! | `rpc/MCRetry` | one call with two attempts, which must run once |
+//! | `saga/MCSaga` | an orchestrated saga on two servers |
+//! | `sharded/MCSharded` | one shard, two groups and one request |
+//! | `snapshot/MCChandyLamport` | one snapshot of two servers during two payments |
+//! | `spanner/MCSpanner` | a write and a read on two groups |
+//! | `storage/MCLsm` | one write and one crash |
+//! | `vector-clock/MCVectorClock` | all runs of three processes with three events |
 use std::path::Path;
 
 use serde::Deserialize;

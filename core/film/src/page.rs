@@ -2,6 +2,8 @@
 //!
 //! A table of a state shows 100 items of a list, and 2,000 characters of a field. A timeline has the picture
 //! of the cluster for up to 36 nodes.
+//!
+//! All modules of the page are joined into one script, so their top-level names must differ.
 use std::io::{self, Write};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};

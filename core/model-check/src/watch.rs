@@ -6,6 +6,8 @@
 //!
 //! A counterexample to `Watch::settled` cannot be replayed, and one with a synchronous network (`Scope::due`)
 //! is not shrunk.
+//!
+//! A watch must be a pure function of its memory and the step, because the checker memoises steps.
 use synod_protocol::{Effect, Input, Node, NodeId, Shared, Value, Violation, liars::Liars};
 
 use crate::{Budget, Call, GoalResult, server::Server};

@@ -3,6 +3,8 @@
 //! A time is a function of one [`Choice`] among [`Choice::QUANTILES`], so every harness records and replays
 //! it like any other choice. The functions use only the four basic floating-point operations, on which all
 //! machines agree to the last bit. The logarithms of their maths libraries may differ.
+//!
+//! The model checker tries two times for each such choice, so a node that stores the time doubles the states.
 use core::{f64::consts::LN_2, ops::Range, time::Duration};
 
 use crate::{Choice, Effects, Node};

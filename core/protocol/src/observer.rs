@@ -1,4 +1,7 @@
 //! Observers receive each step of a run, together with the state of the nodes after it.
+//!
+//! An observer that can skip a check must return the reason from `not_checked`. For example, one that checks
+//! a lease stops when `step.fault_event(nodes)` reports a `FaultKind::ClockJump`.
 use alloc::string::String;
 use core::cell::RefCell;
 

@@ -12,6 +12,11 @@
 //! wait for an fsync, for outputs and for messages from a peer, 32 MiB for messages to a peer, and 128 MiB
 //! for unread responses. An algorithm without Raft's `max_uncommitted_bytes` holds at most 16 MiB of
 //! unanswered calls, and 4,096 of them, or 1,024 in a chain.
+//!
+//! One connection holds at most 16 MiB of unread responses.
+//!
+//! The `tracing` spans `recovery`, `sync`, `snapshot`, `accept`, `inbound`, `outbound` and `connect` have the
+//! level `debug`.
 use std::{
     hash::{BuildHasher, RandomState},
     path::PathBuf,

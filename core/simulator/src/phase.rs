@@ -3,6 +3,8 @@
 //! healed last, and all must converge.
 //!
 //! An observer cannot check liveness, because it sees only steps, and a stuck cluster may take none.
+//!
+//! The safety and liveness phases are modelled on TigerBeetle's VOPR.
 use std::time::Duration;
 
 use synod_protocol::fault::{self, FaultEvent};

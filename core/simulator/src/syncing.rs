@@ -1,6 +1,8 @@
 //! Simulates a node's fsyncs, and decides which of its disk records survive a crash.
 //!
 //! A node's outputs (messages and replies) wait until the records written before them are fsynced.
+//!
+//! The node itself goes on handling inputs while an fsync is slow.
 use synod_protocol::{NodeId, Place, Time};
 
 use crate::crashes::CrashDraw;

@@ -46,6 +46,17 @@
 //! | export a run over OTLP | `live::Exporter`, `live::Target` |
 //! | export the spans and metrics of a real node while it runs | `real::NodeSpans`, `real::Export` |
 //!
+//! # Kinds of spans
+//!
+//! | span | meaning |
+//! |---|---|
+//! | INTERNAL at `raft`, `raft-n1`, `clients` | a summary ("row" in the code): an election, a vote, a call |
+//! | INTERNAL root at `raft-n1 messages` | the common cause of the messages below it |
+//! | PRODUCER `RequestVote` | a message in flight; `synod.to` names its receiver |
+//! | CONSUMER `RequestVote handle` | the receiver's step, with its events |
+//! | PRODUCER with an error, no CONSUMER | a dropped message, with the reason and the tag `synod.lost` |
+//! | event `fault` | a fault begins or ends: `synod.fault`, `synod.fault_kind` and `synod.fault_active` |
+//!
 //! # Ids and times
 //!
 //! Files are deterministic: their ids come from the run's [header](trace_file::Header) and their times begin

@@ -1,4 +1,7 @@
 //! `synod admin backup` and `synod admin restore`.
+//!
+//! A backup that fails exits with 10. One that the algorithm does not support is a usage error, with exit
+//! code 2, like any other unsupported operation of `synod admin`.
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},

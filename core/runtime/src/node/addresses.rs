@@ -8,6 +8,8 @@
 //! The node therefore tries them in turn. A wrong address does no harm, because a node refuses a stream that
 //! is meant for another. But a node that is being added is *pinned* to the address that the operator gave, or
 //! another process could catch up in its place.
+//!
+//! A `routes` entry in the config overrides all three sources.
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Weak},

@@ -12,6 +12,8 @@
 //!
 //! A call that a later write has overtaken does not count as queued: the algorithm has dropped it, or it
 //! waits by design, as for a job or a lock.
+//!
+//! During a stall, as in a partition, a node therefore refuses calls only when 1,024 are open.
 use std::{
     collections::HashMap,
     time::{Duration, Instant},

@@ -1,5 +1,9 @@
 //! The thread that writes the log. One fsync covers all records that came during the one before (group
 //! commit).
+//!
+//! A node pauses while an fsync has taken more than 5 s, so one that has nothing to write cannot notice a
+//! hung disk. It acknowledges nothing after its folder was removed. If only its log was removed, it may go on
+//! for up to a second.
 use std::{
     fs, io,
     path::{Path, PathBuf},

@@ -10,6 +10,10 @@
 //! of PBFT must not be changing views. A node of MapReduce must reach the coordinator and a worker, one of
 //! Chord must be in the ring, and a spare of Raft must be a member. Readiness does not mean that the nodes of
 //! a particular key are up.
+//!
+//! A Dynamo node with a replaced disk must first have copied its keys. A restarted server of a chain has the
+//! role `unconfirmed`, and does not lead, until the master has told it the latest chain. In atomic commit,
+//! sagas and ABD, a client that keeps its own id also needs the coordinator that this id selects.
 use std::{
     collections::HashMap,
     mem,

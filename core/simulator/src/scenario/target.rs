@@ -1,4 +1,6 @@
 //! The victims of a scenario's action that depend on roles or on each other.
+//!
+//! With a follower or a set, `one-way` loses what those nodes send to the others.
 use std::fmt;
 
 use synod_protocol::NodeId;

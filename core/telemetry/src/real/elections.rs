@@ -4,6 +4,8 @@
 //! No node sees the whole run, so each candidate writes the spans of its own campaigns. Nodes exchange the
 //! rest in an [`ElectionNote`] on a packet: the id of a phase (`Asks`), a voter's reason (`Answers`), and the
 //! winner's trace, to which the losers add spans (`Leads`).
+//!
+//! A loser's campaign joins the trace only if the loser hears from the winner within half a second.
 use std::{mem, time::Duration};
 
 use synod_protocol::{Loss, NodeId, Time};

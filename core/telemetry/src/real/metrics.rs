@@ -2,6 +2,9 @@
 //!
 //! A node keeps its own counters, because it also serves them to Prometheus, and supplies a snapshot at each
 //! interval. The SDK would stamp a snapshot with the time of its export, and has no observable histogram.
+//!
+//! Over OTLP a name has dots, no `_total`, and a separate unit: `synod_sync_seconds` is `synod.sync` in `s`.
+//! Metrics are cumulative, so the next export replaces one that has failed.
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use opentelemetry_proto::tonic::{

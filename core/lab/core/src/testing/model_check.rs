@@ -39,6 +39,8 @@ use crate::{
 /// The search is breadth first, and so reaches only shallow bugs. [`look_further`](Self::look_further) adds
 /// sampling for the deep ones. A counterexample is shrunk, and saved in `synod-failures/`.
 ///
+/// Unlike a sweep, a model check does not try its saved files again, and does not test determinism.
+///
 /// If the search reaches [`max_states`](Self::max_states) or [`max_memory`](Self::max_memory), the check is
 /// inconclusive and fails, unless it asks for sampling with `look_further`, or for a
 /// [`min_depth`](Self::min_depth). It then prints what was exhaustive and what was sampled.

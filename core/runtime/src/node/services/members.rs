@@ -4,6 +4,9 @@
 //! This module finds out what only the transport can know: which nodes reach each other, and at which
 //! addresses. Raft gets these facts with the edit. In one step it then applies the edit to its members, and
 //! checks that a majority of the new voters is live.
+//!
+//! Unless the change is forced, the leader also refuses an address at which another node or cluster answers,
+//! and a silent address of a node that runs elsewhere.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};

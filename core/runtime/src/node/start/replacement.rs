@@ -6,6 +6,9 @@
 //!
 //! At startup the node greets its peers. A peer refuses a folder if it knows the node with a different or
 //! newer one. The node stores such a `Refusal` in the folder's `Meta`, so that it outlasts a restart.
+//!
+//! Only a member's refusal stops a node that has data. For an empty folder, Raft raises a disk number that is
+//! too low.
 use std::{fs, io, path::Path};
 
 use synod_runtime_log::{Identity, LogError};
