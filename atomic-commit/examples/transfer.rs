@@ -2,6 +2,9 @@
 //! `cargo run -p synod-atomic-commit --example transfer`.
 //!
 //! Each bank is a `Resource` with a `Manager`. The network is a queue, so every run is the same.
+//!
+//! All three nodes are acceptors, so the two banks are a majority without the coordinator. `main` fires the
+//! one timer that this run needs, and a real harness runs all of them.
 use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
 
@@ -109,6 +112,7 @@ impl Resource for Account {
         self.prepared = Some((txn, *change));
         Ok(Vote::Yes(()))
     }
+    // The manager ends only a transaction that is prepared, and this account has at most one.
     fn commit(&mut self, _: TxnId) -> Result<(), Infallible> {
         if let Some((_, change)) = self.prepared.take() {
             self.balance += change;

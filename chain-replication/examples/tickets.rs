@@ -2,6 +2,9 @@
 //! `cargo run -p synod-chain-replication --example tickets`.
 //!
 //! The disks are values, the network is a queue and the clock is a counter, so every run is the same.
+//!
+//! No disk is lost here. A harness that may boot a server on a new, empty disk must say so with
+//! `Effects::set_disk`. It must also drop the timers of a crashed node, which here expire while it is down.
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 

@@ -35,6 +35,10 @@ pub struct Options {
     /// first 4 KiB. Except in a streaming job, a file is also refused if its last line or most of its lines
     /// end with CR alone. A byte order mark is dropped at the start of any line, so that files may be joined
     /// with `cat`.
+    ///
+    /// Snappy, lz4, lzo, bzip2, xz, brotli, archives, office documents, PDF, Avro, Parquet, ORC,
+    /// SequenceFile, UTF-32, and UTF-16 without a byte order mark are refused. Within one folder each file is
+    /// read once, even if symbolic links or, on Unix, hard links lead to it.
     pub inputs: Vec<PathBuf>,
     /// The folder for the output. It must be empty.
     pub out: PathBuf,

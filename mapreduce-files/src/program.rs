@@ -56,6 +56,8 @@ pub struct Record<'a> {
     /// The index of that input among all files of the job.
     pub file: u32,
     /// Where the line begins in its file.
+    ///
+    /// To skip a CSV header, return from `map` if this is 0.
     pub offset: u64,
     /// The job's argument, such as the pattern of `grep`.
     pub argument: &'a [u8],

@@ -2,6 +2,9 @@
 //! `cargo run -p synod-paxos --example lock`.
 //!
 //! The network is a queue, and `main` fires the timers, so every run is the same.
+//!
+//! A real lock also needs an expiry, or a client that crashes holds it for ever. It then needs fencing tokens
+//! too, because a holder may act after its lock has expired.
 use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};

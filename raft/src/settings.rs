@@ -75,6 +75,9 @@ pub struct Settings {
     /// A follower grants its shortest election timeout × (1 − drift) / (1 + drift), in steps of 0.1 ms and
     /// for at most 104 s. With `None`, it grants nothing. A leader that has named a successor uses no lease
     /// for the rest of its term. The TLA+ spec has leases only among servers with equal settings.
+    ///
+    /// A server that restarts with a shorter timeout, or with leases off, neither votes nor campaigns until
+    /// its old promise has run out.
     pub lease_drift_ppm: Option<u32>,
     /// Followers answer reads, with a commit index that they get from the leader (dissertation §6.4).
     #[serde(default)]

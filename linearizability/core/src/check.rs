@@ -8,6 +8,9 @@
 //! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were
 //!    written once.
 //! 5. [`search`](crate::search): the general search, which hands over to a [`specialized`] one if it stalls.
+//!
+//! `blocks` could also decide what the shortcuts in `fast` decide for registers and appended texts, but it
+//! takes several times as long.
 use crate::{
     History, Options, Verdict, Violation, Why,
     blocks::{self, Begun},

@@ -45,6 +45,8 @@
 //!
 //! Causal memory (Ahamad et al. 1995) is another model: two readers may see two writes of a key in different
 //! orders forever. Stores that converge do not do that. Neither model implies the other.
+//!
+//! The search for sequential orders is in `synod-linearizability-core`, which needs it for tied times.
 use std::{fmt, str::FromStr};
 
 use crate::{

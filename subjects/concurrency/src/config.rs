@@ -47,6 +47,8 @@ pub struct Spec {
     /// A supervisor makes at most this many restarts within any `period`.
     pub intensity: u32,
     /// How long a restart counts towards the `intensity`. It must be above zero.
+    ///
+    /// OTP counts whole seconds, so there a restart may count for up to a second longer.
     pub period: Duration,
 }
 

@@ -28,6 +28,12 @@
 //! it asks for no list. Instead, the acks of its first three pings name the founders that are gone, and any
 //! ack corrects a suspicion of a removed member.
 //!
+//! After a restart, a late ack can delay a detection, and a member that was cut off can make a founder take
+//! healthy ones for failed.
+//!
+//! A node that has left has an empty list. `synod call members` then asks another node, and exits with 1 if
+//! there is none, or if `--node` names the one that has left.
+//!
 //! Section numbers in the source refer to the SWIM paper (Das et al. 2002).
 mod config;
 pub use config::Config;

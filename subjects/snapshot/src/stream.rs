@@ -26,6 +26,9 @@
 //! 5. **Clients see only what a checkpoint has**, so no count that they have read is ever undone.
 //!
 //! The checkpoints within a backlog let the stream advance between frequent crashes.
+//!
+//! A long simulated run ends with a backlog, because the slow mapper limits the stream to 100 entries a
+//! second. The simulator allows `liveness.within` for every 3,000 calls to clear it.
 mod config;
 pub use config::{Barriers, Config, Role};
 

@@ -16,6 +16,15 @@
 //!
 //! No verdict depends on the wall clock or on the number of cores. [`main`] is the program that `cargo test`
 //! runs in a student's project.
+//!
+//! # Bounding a check
+//!
+//! Return `counted::<Self>(200_000, invariants)` from `Simulated::invariants`. That bounds messages and
+//! shrinking, and lets the feedback show an endless exchange. `Opening::Settle` would never end in such an
+//! exchange, so begin a search with a script that asks only for progress.
+//!
+//! `explore` fails past 400,000 states, and harmless extra messages multiply the states. Prefer
+//! `explore_up_to_limit`, and name the limit in the part's `holds`.
 mod feedback;
 pub use feedback::{CLAIM, Story, Verdict, check_claim};
 

@@ -4,6 +4,9 @@
 //! messages of a kind ([`Script::deliver_all`], [`Script::lose_all`]) and claims outcomes
 //! ([`Script::run_until`]). It picks a single message only where the claim is about that one, such as the
 //! first that leaves before a crash.
+//!
+//! To check that a record is written before a message, call `hold_answers`, `deliver` and then `crash`.
+//! Without the first, a later copy or an answer would make the record durable.
 use std::{cell::RefCell, collections::BTreeMap};
 
 use synod_lab::{

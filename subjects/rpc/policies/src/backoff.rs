@@ -1,4 +1,7 @@
 //! Exponential backoff, with the kinds of jitter of Brooker's "Exponential Backoff And Jitter" (2015).
+//!
+//! Decorrelated jitter differs from the formula of the AWS Architecture Blog in one point: the cap limits the
+//! range and not the sampled wait, so waits do not pile up at the cap.
 use core::{ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};

@@ -7,6 +7,20 @@
 //!
 //! The tests read attempts per call (or per part of a fan-out), and the share of slow calls: successful ones
 //! that take longer than the 99th percentile of one service time.
+//!
+//! The border between recovery and collapse lies at outages of 1 to 3 s. This command prints the share of
+//! four runs that recover within 40 s. At a load of 140 the backlog shrinks by only 20 a second, so recovery
+//! can take longer than the run.
+//!
+//! ```text
+//! for outage in 1s 1250ms 1500ms 2s 3s; do
+//!     synod measure rpc --scenario <(sed "s/10s/$outage/" scenarios/metastable.toml) \
+//!         --sim-time 45s --seeds 0..4 --over client.rate=140,160,200,240,280 --columns recovered
+//! done
+//! ```
+//!
+//! In the fan-out, `p999_ms` cannot agree with Dean and Barroso's figure. They measured BigTable, with a
+//! hedge after 10 ms, and the service times here are Pareto with shape 1.5.
 use synod_lab_core::{
     Subject,
     meter::Readings,

@@ -1,4 +1,14 @@
 //! The coverage goals, the predicates for scenarios, and the columns of `synod measure`.
+//!
+//! The column `pause_ms` lasts from a shard's freeze to its install. Meanwhile the data crosses three links:
+//! to the controller, to the target's leader, and to its followers. On slow links the pause therefore grows
+//! with `keys_per_move`, as this command shows:
+//!
+//! ```text
+//! synod measure sharded --nodes 9 --over load.keys=1,100,300,1000 --seeds 2 --faults none --ops 1500 \
+//!     --sim-time 10s --set network.bandwidth=100000 --set node.shards=1 --set load.skew=uniform \
+//!     --set load.reads=0 --set load.changes=3
+//! ```
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, Effect, NodeId, Nodes, Observer, Place, Step, Time, Violation};

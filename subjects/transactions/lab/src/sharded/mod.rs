@@ -9,6 +9,8 @@
 //! | `watch.rs`, `scopes.rs`, `conform.rs` | the invariants, the model checker's scopes, and the mapping to the spec |
 //! | `coverage.rs`, `pictures.rs` | coverage goals and measurements; rows of timelines, and spans |
 //! | `phrases.rs` | the sentences that a student reads about events |
+//!
+//! A group's snapshot also holds the results of the last 32 entries, each of which may be a whole shard.
 use std::time::Duration;
 
 use synod_kv::Output;
