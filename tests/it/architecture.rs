@@ -368,7 +368,7 @@ fn every_dependency_is_allowed() {
     let breaches: Vec<_> = edges.iter().filter_map(describe).collect();
     assert!(
         breaches.is_empty(),
-        "{}\nargue for a new dependency in docs/decisions.md, and change the rule in the same commit",
+        "{}\nto allow a new dependency, change its rule in tests/it/architecture.rs, and give the reason there",
         breaches.join("\n")
     );
     for Rule { name, .. } in RULES {

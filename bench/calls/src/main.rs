@@ -1,4 +1,4 @@
-//! Runs each workload at two sizes, and prints the table "Library calls" of bench/tables.md.
+//! Runs each workload at two sizes, and prints the figures of bench/results/library-calls.csv.
 //!
 //! The optional argument is the smaller size.
 use std::{env, process::ExitCode};
