@@ -85,6 +85,25 @@ fn a_verb_that_is_left_out_or_misspelt_is_found() {
 }
 
 #[test]
+fn a_spec_a_foreign_history_and_a_project_lead_to_their_commands() {
+    let dir = folder("foreign-files");
+    fs::create_dir(dir.join("src")).unwrap();
+    write_file(&dir, "src/lib.rs", "const NAME: &'static str = \"flag\";");
+    write_file(&dir, "My.tla", "---- MODULE My ----\n====\n");
+    write_file(&dir, "etcd.edn", "{:process 0, :type :invoke, :f :read}\n");
+    assert_snapshot!(explanations(&dir, &["check My.tla", "check etcd.edn", "lin .", "run flag"]), @"
+    $ check My.tla
+    error: `check` takes an algorithm, and My.tla is a file; did you mean `synod spec My.tla`?
+    $ check etcd.edn
+    error: `check` takes an algorithm, and etcd.edn is a file; if it is a history, use `synod lin etcd.edn`
+    $ lin .
+    error: . is a folder; if it has histories, name them: `synod lin ./*`
+    $ run flag
+    error: flag is in your project, and not in this program: `cargo run --features program -- run flag`
+    ");
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
     let dir = with_a_run("files-and-folders");

@@ -91,11 +91,25 @@ pub(crate) fn instead(words: &[String]) -> Option<String> {
         "replay" | "shrink" | "lin" | "conform" | "trace" if path.is_dir() => Some(in_folder(verb, path)),
         "lin" if kind(path) == Some(Kind::Trace) => Some(history_of(path)),
         "run" | "sweep" | "check" if algorithms::find(operand).is_none() && path.is_file() => {
-            let meant = with_file(operand)?;
-            Some(format!("`{verb}` takes an algorithm, and {operand} is a file; did you mean `{meant}`?"))
+            let what = format!("`{verb}` takes an algorithm, and {operand} is a file");
+            Some(match with_file(operand) {
+                Some(meant) => format!("{what}; did you mean `{meant}`?"),
+                None => format!("{what}; if it is a history, use `{}`", command("lin", &rest[..1])),
+            })
+        }
+        "run" | "sweep" | "check" if algorithms::find(operand).is_none() && is_in_this_project(operand) => {
+            Some(format!(
+                "{operand} is in your project, and not in this program: `cargo run --features program -- {verb} {operand}`"
+            ))
         }
         _ => None,
     }
+}
+
+/// Says whether the current folder is a project of `synod new` whose algorithm has this name.
+fn is_in_this_project(name: &str) -> bool {
+    let declaration = format!("NAME: &'static str = {name:?}");
+    fs::read_to_string("src/lib.rs").is_ok_and(|source| source.contains(&declaration))
 }
 
 /// Returns the algorithm that this word resembles, unless it is closer to a subcommand.
@@ -209,6 +223,7 @@ enum Kind {
     Counterexample,
     History,
     Scenario,
+    Spec,
 }
 
 /// Recognises a file of this program by its first line.
@@ -217,6 +232,9 @@ fn kind(path: &Path) -> Option<Kind> {
     const MAX_LINE_BYTES: u64 = 1 << 20;
     if path.extension().is_some_and(|ending| ending == "toml") {
         return path.is_file().then_some(Kind::Scenario);
+    }
+    if path.extension().is_some_and(|ending| ending == "tla") {
+        return path.is_file().then_some(Kind::Spec);
     }
     // A pipe can be read only once, and the subcommand still has to read it.
     if !path.is_file() {
@@ -240,6 +258,7 @@ fn with_file(file: &str) -> Option<String> {
         Kind::Trace => "shrink",
         Kind::Counterexample => "replay",
         Kind::History => "lin",
+        Kind::Spec => "spec",
         Kind::Scenario => {
             let algorithm = algorithms::all().first()?.name();
             return Some(format!("{} run {algorithm} --scenario {}", program(), shell_quote(file)));
@@ -284,9 +303,11 @@ pub(crate) fn in_folder(verb: &str, folder: &Path) -> String {
             "{what} with a recorded run; `{}` writes what `replay` reads, if the run failed",
             command("shrink", &[text(trace)])
         ),
-        None if verb == "trace" && !files.is_empty() => {
+        // These two also read other programs' files, which `kind` does not recognise.
+        None if ["trace", "lin"].contains(&verb) && !files.is_empty() => {
+            let contents = if verb == "lin" { "histories" } else { "a program's logs" };
             format!(
-                "{what}; if it has a program's logs, name them: `{}/*`",
+                "{what}; if it has {contents}, name them: `{}/*`",
                 command(verb, &[text(folder.components().as_path())])
             )
         }
