@@ -38,7 +38,7 @@ class Cluster:
 
 def clusters() -> list[Cluster]:
     """Returns the clusters of the playground's catalog, and those of the course's links and lessons."""
-    catalog = tomllib.loads((ROOT / "cli/playground/catalog.toml").read_text(encoding="utf-8"))
+    catalog = tomllib.loads((ROOT / "cli/lessons/catalog.toml").read_text(encoding="utf-8"))
     found = {Cluster(it["name"], it["nodes"], tuple(it.get("set", []))) for it in catalog["algorithm"]}
     course = ROOT / "docs/course"
     for page in course.glob("*.md"):
