@@ -83,14 +83,25 @@ fn the_debugger_and_the_timeline_show_the_students_code() {
     let log = play.log();
     let (address, path) =
         log.split("http://").nth(1).unwrap().split(' ').next().unwrap().split_once('/').unwrap();
-    let mut socket = TcpStream::connect(address).unwrap();
-    let mut state = String::new();
-    socket.set_read_timeout(Some(Duration::from_secs(300))).unwrap();
-    write!(socket, "GET /{path}state HTTP/1.0\r\nHost: {address}\r\n\r\n").unwrap();
-    socket.read_to_string(&mut state).unwrap();
+    let ask = |method: &str, page: &str, body: &str| {
+        let mut socket = TcpStream::connect(address).unwrap();
+        socket.set_read_timeout(Some(Duration::from_secs(300))).unwrap();
+        let headers = format!("Host: {address}\r\nContent-Length: {}", body.len());
+        write!(socket, "{method} /{path}{page} HTTP/1.0\r\n{headers}\r\n\r\n{body}").unwrap();
+        let mut answer = String::new();
+        socket.read_to_string(&mut answer).unwrap();
+        answer
+    };
+
+    // A tab opens a session of its own, and gives it the command that the page has for the start.
+    let page = ask("GET", "", "");
+    let command = page.split(r#""commands":[""#).nth(1).unwrap().split('"').next().unwrap();
+    ask("POST", "tabs/a/open", "start");
+    let state = ask("POST", "tabs/a/do", command);
+
     // The reference violates nothing in this run. The solution notes no event, so the caption comes from the
     // given code.
     for piece in [r#""violation":{"property":"No Update Is Lost""#, r#"["n2 failed@1","#, "n1: SUSPECTS n2"] {
-        assert!(state.contains(piece), "{piece}: {log}");
+        assert!(state.contains(piece), "{piece}: {command}\n{log}");
     }
 }
