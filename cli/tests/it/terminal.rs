@@ -87,8 +87,7 @@ fn a_verb_that_is_left_out_or_misspelt_is_found() {
 #[test]
 fn a_spec_a_foreign_history_and_a_project_lead_to_their_commands() {
     let dir = folder("foreign-files");
-    fs::create_dir(dir.join("src")).unwrap();
-    write_file(&dir, "src/lib.rs", "const NAME: &'static str = \"flag\";");
+    write_file(&dir, "Cargo.toml", "[package]\nname = \"flag\"\n[features]\nprogram = []\n");
     write_file(&dir, "My.tla", "---- MODULE My ----\n====\n");
     write_file(&dir, "etcd.edn", "{:process 0, :type :invoke, :f :read}\n");
     assert_snapshot!(explanations(&dir, &["check My.tla", "check etcd.edn", "lin .", "run flag"]), @"

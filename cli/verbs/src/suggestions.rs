@@ -106,10 +106,10 @@ pub(crate) fn instead(words: &[String]) -> Option<String> {
     }
 }
 
-/// Says whether the current folder is a project of `synod new` whose algorithm has this name.
+/// Says whether the current folder is a project of `synod new` with this name, which its algorithm has too.
 fn is_in_this_project(name: &str) -> bool {
-    let declaration = format!("NAME: &'static str = {name:?}");
-    fs::read_to_string("src/lib.rs").is_ok_and(|source| source.contains(&declaration))
+    let manifest = fs::read_to_string("Cargo.toml").unwrap_or_default();
+    manifest.contains(&format!("\nname = {name:?}")) && manifest.contains("\nprogram = ")
 }
 
 /// Returns the algorithm that this word resembles, unless it is closer to a subcommand.
